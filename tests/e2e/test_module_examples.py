@@ -21,7 +21,14 @@ NEEDS_MORE = {
     "the answer of another module": "certificate_issue pki_export export_inventory",
 }
 """tests/shared/exercised.py names the test that gives these modules what they need."""
-REFUSED = {}
+REFUSED = {
+    "api_server_etcd": "ChangedByHand",
+    "etcd_restore": "EtcdHasQuorum",
+    "etcd_static_pod": "FixedSetting",
+    "etcd_wipe": "EtcdMemberInUse",
+    "network_agent": "NetworkUpgrade",
+    "self_hosting": "SelfHostingVersion",
+}
 """These examples are for another kind of cluster, or a broken one. The modules say so with these codes."""
 RUN = [name for name in MODULES if name not in " ".join(NEEDS_MORE.values()).split()]
 
@@ -31,7 +38,9 @@ def first_example(module, replacements):
     (text,) = (node.value.value for node in tree.body if ast.unparse(node).startswith("EXAMPLES ="))
     for shown, own in replacements.items():
         text = text.replace(shown, own)
-    return yaml.safe_load(text)[0]
+    task = yaml.safe_load(text)[0]
+    task.pop("register", None)  # no example may depend on that of another module
+    return task
 
 
 def write_files(folder):
