@@ -4,7 +4,7 @@
 all:
   vars:
     cluster_name: production
-    cluster_kubernetes_version: 1.36.2
+    cluster_kubernetes_version: 1.36.6
     cluster_control_plane_endpoint: 192.0.2.10:6443
     cluster_virtual_ip: 192.0.2.10
     cluster_etcd_topology: external

@@ -3,7 +3,7 @@
 # Addresses are examples.
 all:
   vars:
-    cluster_kubernetes_version: 1.36.2
+    cluster_kubernetes_version: 1.36.6
     cluster_load_balancer: local
     cluster_external_endpoint: k8s.example.com:6443 # the cloud's load balancer, for clients outside of the cluster
     cluster_network: flannel

@@ -3,7 +3,7 @@
 # Addresses and the chart are examples. Keep cloud_token in a file of ansible-vault.
 all:
   vars:
-    cluster_kubernetes_version: 1.36.2
+    cluster_kubernetes_version: 1.36.6
     cluster_load_balancer: local
     cluster_external_endpoint: k8s.example.com:6443
     cluster_network: calico

@@ -2,7 +2,7 @@
 # Three small machines at home, prepared for Longhorn and a NAS. Argo CD installs the rest. Addresses are examples.
 all:
   vars:
-    cluster_kubernetes_version: 1.36.2
+    cluster_kubernetes_version: 1.36.6
     cluster_control_plane_endpoint: 192.0.2.10:6443
     cluster_virtual_ip: 192.0.2.10
     cluster_virtual_ip_provider: kube-vip

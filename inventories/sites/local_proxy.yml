@@ -2,7 +2,7 @@
 # Each node reaches the API servers through its node-local load balancer, without a virtual IP. Addresses are examples.
 all:
   vars:
-    cluster_kubernetes_version: 1.36.2
+    cluster_kubernetes_version: 1.36.6
     cluster_load_balancer: local
     cluster_external_endpoint: k8s.example.com:6443 # for other clients: a DNS name with the addresses of all control planes
   children:

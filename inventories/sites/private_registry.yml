@@ -2,7 +2,7 @@
 # All images come from a private registry with a password. Addresses are examples.
 all:
   vars:
-    cluster_kubernetes_version: 1.36.2
+    cluster_kubernetes_version: 1.36.6
     cluster_control_plane_endpoint: 192.0.2.10:6443
     cluster_virtual_ip: 192.0.2.10
     cluster_registry_mirrors:

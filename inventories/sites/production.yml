@@ -3,7 +3,7 @@
 # Addresses are examples. Keep the three backup_* variables in a file of ansible-vault.
 all:
   vars:
-    cluster_kubernetes_version: 1.36.2
+    cluster_kubernetes_version: 1.36.6
     cluster_control_plane_endpoint: 192.0.2.10:6443
     cluster_virtual_ip: 192.0.2.10
     cluster_security_profile: hardened

@@ -2,7 +2,7 @@
 # A research cluster for many short jobs, with data on NFS and some workers with GPUs. Addresses are examples.
 all:
   vars:
-    cluster_kubernetes_version: 1.36.2
+    cluster_kubernetes_version: 1.36.6
     cluster_load_balancer: local
     cluster_external_endpoint: k8s.example.com:6443
     cluster_network: calico

@@ -2,7 +2,7 @@
 # Three machines that do everything: control plane, load balancer and workloads. Addresses are examples.
 all:
   vars:
-    cluster_kubernetes_version: 1.36.2
+    cluster_kubernetes_version: 1.36.6
     cluster_control_plane_endpoint: 192.0.2.10:8443 # not 6443, which the API servers use on the same hosts
     cluster_virtual_ip: 192.0.2.10
     cluster_control_plane_schedulable: true

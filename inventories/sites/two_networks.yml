@@ -3,7 +3,7 @@
 # examples.
 all:
   vars:
-    cluster_kubernetes_version: 1.36.2
+    cluster_kubernetes_version: 1.36.6
     cluster_control_plane_endpoint: 198.51.100.10:6443
     cluster_virtual_ip: 198.51.100.10/24
   children:

@@ -2,7 +2,7 @@
 # The machines of `vagrant up`. Add or remove lines to change their number. See docs/vagrant.md.
 all:
   vars:
-    cluster_kubernetes_version: 1.36.2
+    cluster_kubernetes_version: 1.36.6
     cluster_control_plane_endpoint: 192.168.56.10:6443
     vagrant_box: debian/bookworm64
     vagrant_cpus: 2

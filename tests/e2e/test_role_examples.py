@@ -29,7 +29,7 @@ def run_example(role, folder):
         PUBLIC_KEY: subprocess.check_output(["age-keygen", "-y", folder / "key.txt"], text=True).strip(),
         "~/": f"{folder}/",
         "192.0.2.": "10.210.0.",
-        "1.36.2": RELEASE.version,
+        "1.36.6": RELEASE.version,
         "0123456789ab": f'"{cluster_id()}"',
         "3f8a6c01d2e4": f'"{cluster_id()}"',
     }
