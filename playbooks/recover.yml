@@ -20,7 +20,7 @@
   ansible.builtin.import_playbook: _site/hosts.yml
   vars: &early_build
     # A restore has no API to plan from yet, so it brings its own plan of the build. A repair has registered one.
-    cluster_plan_made: "{{ recover_made.restore.build }}"
+    __site_plan: "{{ recover_made.restore.build if recover_made.is_restore else cluster_plan_made }}"
     __kubernetes_packages_restores: "{{ recover_made.is_restore or 'recover_returned' in group_names }}"
 
 - name: Both | Run the load balancers and the virtual IP

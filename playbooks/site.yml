@@ -7,15 +7,20 @@
 
 - name: Prepare the hosts (takeover, package manager, firewall)
   ansible.builtin.import_playbook: _site/hosts.yml
+  vars: &build
+    __site_plan: "{{ cluster_plan_made }}" # a restore runs these phases with a plan of its own
 
 - name: Run the load balancers and the virtual IP
   ansible.builtin.import_playbook: _site/load_balancers.yml
+  vars: *build
 
 - name: Prepare the nodes (preflight, container runtime, binaries)
   ansible.builtin.import_playbook: _site/nodes.yml
+  vars: *build
 
 - name: Run etcd on its own hosts
   ansible.builtin.import_playbook: _site/etcd.yml
+  vars: *build
 
 - name: Change the settings of a running cluster
   ansible.builtin.import_playbook: _site/settings.yml

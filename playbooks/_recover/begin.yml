@@ -7,17 +7,6 @@
     - name: Delete the decrypted snapshot
       ansible.builtin.import_tasks: tasks/delete_decrypted_snapshot.yml
 
-# A playbook of the user can import site.yml before this one. Its registered plan would win against the variables of a play.
-- name: Forget the plan of an earlier build
-  hosts: control_plane:workers:etcd:load_balancers:!cluster_dead
-  gather_facts: false
-  tasks:
-    - name: Put the plan of the restore in its place
-      ansible.builtin.set_fact:
-        cluster_plan_made: "{{ recover_made.restore.build }}"
-      run_once: true
-      when: recover_made.is_restore and cluster_plan_made is defined
-
 - name: Mark workers that get other binaries
   hosts: restore_other_version
   gather_facts: false

@@ -58,7 +58,7 @@
 - name: Check what the repair has left
   hosts: control_plane:workers:load_balancers:etcd:!cluster_dead
   gather_facts: false
-  vars_files: [vars/living_hosts.yml]
+  vars_files: [../_shared/vars/living_hosts.yml]
   tasks:
     - name: Diagnose the cluster again, if the first diagnosis has found faults
       ansible.builtin.include_tasks: tasks/verify_repair.yml

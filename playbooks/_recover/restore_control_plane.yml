@@ -76,7 +76,7 @@
 - name: Plan the rest of the restore
   hosts: restore_hosts
   gather_facts: false
-  vars_files: [vars/living_hosts.yml]
+  vars_files: [../_shared/vars/living_hosts.yml]
   tasks:
     - name: Decide what each host needs
       ansible.builtin.import_tasks: ../_site/tasks/plan_again.yml

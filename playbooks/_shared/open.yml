@@ -25,11 +25,7 @@
 - name: Plan
   hosts: "{{ lookup('kubeadm.ha.operation', __operation | default('site')) }}"
   gather_facts: false
-  vars:
-    cluster_plan_control_plane: "{{ groups.control_plane | default([]) | difference(groups.cluster_dead | default([])) }}"
-    cluster_plan_workers: "{{ groups.workers | default([]) | difference(groups.cluster_dead | default([])) }}"
-    cluster_plan_load_balancers: "{{ groups.load_balancers | default([]) | difference(groups.cluster_dead | default([])) }}"
-    cluster_plan_etcd: "{{ groups.etcd | default([]) | difference(groups.cluster_dead | default([])) }}"
+  vars_files: [vars/living_hosts.yml]
   tasks:
     - name: Plan the operation, and return the result in any case
       block:

@@ -8,11 +8,11 @@
       ansible.builtin.import_tasks: tasks/gate.yml
   roles:
     - role: kubeadm.ha.etcd
-      etcd_authority: "{{ cluster_plan_made.etcd.authority or '' }}"
-      etcd_hosts: "{{ cluster_plan_made.hosts }}"
+      etcd_authority: "{{ __site_plan.etcd.authority or '' }}"
+      etcd_hosts: "{{ __site_plan.hosts }}"
       etcd_packages: [] # preflight has installed them
-      etcd_initial_cluster: "{{ cluster_plan_made.etcd.initial_cluster if cluster_plan_made.hosts[inventory_hostname].action == 'start' else '' }}"
-      etcd_endpoints: "{{ cluster_plan_made.etcd.external.endpoints }}"
+      etcd_initial_cluster: "{{ __site_plan.etcd.initial_cluster if __site_plan.hosts[inventory_hostname].action == 'start' else '' }}"
+      etcd_endpoints: "{{ __site_plan.etcd.external.endpoints }}"
 
 - name: Create the etcd client certificate of the first control plane
   hosts: plan_etcd_client
@@ -24,7 +24,7 @@
         name: kubeadm.ha.etcd
         tasks_from: certificates
       vars:
-        etcd_authority: "{{ cluster_plan_made.etcd.authority or '' }}"
-        etcd_hosts: "{{ cluster_plan_made.hosts }}"
+        etcd_authority: "{{ __site_plan.etcd.authority or '' }}"
+        etcd_hosts: "{{ __site_plan.hosts }}"
         etcd_packages: [] # preflight has installed them
         etcd_profiles: [apiserver-etcd-client]

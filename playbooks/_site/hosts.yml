@@ -24,7 +24,7 @@
   any_errors_fatal: true
   roles:
     - role: kubeadm.ha.container_runtime
-      container_runtime_version: "{{ cluster_plan_made.hosts[inventory_hostname].runtime_version }}"
+      container_runtime_version: "{{ __site_plan.hosts[inventory_hostname].runtime_version }}"
       when: container_runtime_repository | length > 0
     - role: kubeadm.ha.kubernetes_packages
       when: kubernetes_packages_method == 'packages'
@@ -46,4 +46,4 @@
         address: "{{ __firewall.address }}"
         required: "{{ __firewall.required }}"
       vars:
-        __firewall: "{{ cluster_plan_made.hosts[inventory_hostname].firewall }}"
+        __firewall: "{{ __site_plan.hosts[inventory_hostname].firewall }}"

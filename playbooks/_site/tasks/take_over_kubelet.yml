@@ -6,8 +6,8 @@
 - name: Record the settings and the containers of the kubelet
   kubeadm.ha.internal.kubespray_node:
     step: record
-    name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
-  delegate_to: "{{ cluster_plan_made.api_host }}"
+    name: "{{ __site_plan.hosts[inventory_hostname].node_name }}"
+  delegate_to: "{{ __site_plan.api_host }}"
   register: __site_kubelet
 
 - name: Switch the kubelet to kubeadm's files, or restore the files of kubespray
@@ -17,14 +17,14 @@
         name: kubeadm.ha.kubernetes_packages
         tasks_from: _take_over
       vars:
-        __kubernetes_packages_kubelet_folder: "{{ cluster_plan_made.hosts[inventory_hostname].kubelet_folder }}"
+        __kubernetes_packages_kubelet_folder: "{{ __site_plan.hosts[inventory_hostname].kubelet_folder }}"
 
     - name: Compare the settings and the containers of the kubelet with the record
       kubeadm.ha.internal.kubespray_node:
         step: compare
-        name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
+        name: "{{ __site_plan.hosts[inventory_hostname].node_name }}"
         recorded: "{{ __site_kubelet.recorded }}"
-      delegate_to: "{{ cluster_plan_made.api_host }}"
+      delegate_to: "{{ __site_plan.api_host }}"
   rescue:
     - name: Restart the kubelet with the files of kubespray
       kubeadm.ha.internal.kubespray_node:

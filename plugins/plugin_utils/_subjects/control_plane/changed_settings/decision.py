@@ -51,15 +51,6 @@ class Decision:
         for difference in differences:
             self.differences.setdefault(difference, []).append(place)
 
-    def groups(self, host: str) -> list[str]:
-        """Return the groups of the plays that change settings on this host, or through it in the cluster."""
-        groups = {
-            "plan_control_plane_settings": bool(self.parts(host)),
-            "plan_kubelet_settings": host in self.kubelets,
-            "plan_cluster_settings": bool(self.objects or self.kube_proxy),
-        }
-        return [name for name, belongs in groups.items() if belongs]
-
     def parts(self, host: str) -> list[str]:
         """Return the option of the module ``control_plane_settings``."""
         return [name for name, hosts in (("etcd", self.members), ("kubernetes", self.control_planes)) if host in hosts]

@@ -47,7 +47,7 @@ def test_site_yml_installs_a_runtime_only_where_there_is_none(installed: bool, u
     }
     variables = {
         "inventory_hostname": "w1",
-        "cluster_plan_made": {"hosts": {"w1": host}},
+        "__site_plan": {"hosts": {"w1": host}},
         "container_runtime_repository": "",
         "container_runtime_packages": ["containerd"],
     }

@@ -80,9 +80,19 @@ def applied(made: settings.Decision, field: str) -> Any:
     return yaml.safe_load(text)
 
 
+def changed(made, host):
+    """What gets other settings, on this host or in the cluster."""
+    due = {
+        "control plane": made.parts(host),
+        "kubelet": host in made.kubelets,
+        "cluster": made.objects or made.kube_proxy,
+    }
+    return [name for name, is_due in due.items() if is_due]
+
+
 def test_nothing_changes_without_named_settings() -> None:
     made = decide({"cp1": control_plane("profiling=false")})
-    assert (made.text(), made.objects, made.groups("cp1")) == ("", [], [])
+    assert (made.text(), made.objects, changed(made, "cp1")) == ("", [], [])
 
 
 def test_nothing_changes_where_the_cluster_has_the_settings() -> None:
@@ -93,7 +103,7 @@ def test_nothing_changes_where_the_cluster_has_the_settings() -> None:
         kubelet={"nodeStatusReportFrequency": "5m", "protectKernelDefaults": False, "readOnlyPort": 0},
         kube_proxy={"conntrack": {"maxPerCore": 0}},
     )
-    assert (made.text(), made.groups("cp1")) == ("", [])
+    assert (made.text(), changed(made, "cp1")) == ("", [])
 
 
 @pytest.mark.parametrize(
@@ -203,8 +213,8 @@ def test_changed_flag_of_the_api_server() -> None:
         ("kube-apiserver --audit-log-maxage", "30", "60"): ["kubeadm-config", "cp1"],
         ("kube-apiserver --profiling", "none", "false"): ["kubeadm-config", "cp1"],
     }
-    assert made.groups("cp1") == ["plan_control_plane_settings", "plan_cluster_settings"]
-    assert made.groups("w1") == ["plan_cluster_settings"]
+    assert changed(made, "cp1") == ["control plane", "cluster"]
+    assert changed(made, "w1") == ["cluster"]
     arguments = {one["name"]: one["value"] for one in applied(made, "ClusterConfiguration")["apiServer"]["extraArgs"]}
     assert arguments == {"audit-log-maxage": "60", "feature-gates": "A=true", "profiling": "false"}
     assert applied(made, "ClusterConfiguration") == made.cluster
@@ -252,7 +262,7 @@ def test_changed_configuration_of_kubelets() -> None:
         patches={"cp1": {"kubeletconfiguration0+merge.yaml": {"maxPods": 50}}},
         kubelet={"maxPods": 200},
     )
-    assert made.groups("cp1") == ["plan_cluster_settings"]
+    assert changed(made, "cp1") == ["cluster"]
     assert yaml.safe_load(made.kubelets["w1"]) == {**yaml.safe_load(KUBELET), "own": 1, "maxPods": 200}
     assert applied(made, "kubelet")["maxPods"] == 200
 
@@ -268,11 +278,11 @@ def test_kube_proxy_restarts_with_a_changed_configuration(restarts: bool, mode: 
     """Also if an earlier run was interrupted before the pods restarted."""
     made = decide({}, {"restarts": restarts}, kube_proxy={"mode": mode, "conntrack": {"maxPerCore": 0}})
     assert yaml.safe_load(made.kube_proxy).get("mode") == mode
-    assert made.groups("w1") == ["plan_cluster_settings"]
+    assert changed(made, "w1") == ["cluster"]
 
 
 def test_kube_proxy_does_not_change_in_a_limited_run() -> None:
-    assert decide({}, complete=False, kube_proxy={"mode": "nftables"}).groups("w1") == []
+    assert changed(decide({}, complete=False, kube_proxy={"mode": "nftables"}), "w1") == []
 
 
 @pytest.mark.parametrize(
@@ -353,7 +363,7 @@ def test_value_that_a_kubelet_already_has_is_recorded_for_upgrades_and_is_no_cha
     look = Observation("w1", "192.0.2.21", kubelet={"configuration": f"{KUBELET}maxPods: 50\n"})
     own = {"w1": {"maxPods": 50}}
     made = settings.decide(Details().applied, versions.parse("1.36.2"), RECORDED, {"w1": look}, {}, [], of_nodes=own)
-    assert (made.lines(), made.groups("w1")) == ([], ["plan_kubelet_settings"])
+    assert (made.lines(), changed(made, "w1")) == ([], ["kubelet"])
     assert made.text().endswith("upgrades then keep: maxPods (w1)")
     assert made.kubelets == {"w1": look.kubelet["configuration"]}
 
