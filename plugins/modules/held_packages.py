@@ -83,8 +83,9 @@ from dataclasses import replace
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.urls import open_url
+from ansible.module_utils.urls import Request
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import download
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import (
     Change,
     ChangeFailed,
@@ -94,6 +95,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt, errors, openpgp, sources
 
+# From Debian 13 on, apt refuses signatures of version 3, and SHA-1. Source: kubernetes/release#3869.
+OUTDATED_SIGNATURE = (
+    "This host's apt refuses the outdated kind of signature that the repository has. Choose a newer version or another "
+    "repository. For Kubernetes, you can also set cluster_install_method to binaries."
+)
 KEY_SIZE_LIMIT = 1 << 20
 
 
@@ -226,8 +232,8 @@ class Packages:
 
     def _fetch_key(self) -> bytes:
         try:
-            return open_url(self._key, timeout=30).read(KEY_SIZE_LIMIT)
-        except Exception as error:  # open_url raises what the scheme's library raises
+            return Request().open("GET", self._key, timeout=30, context=download.tls_context()).read(KEY_SIZE_LIMIT)
+        except Exception as error:  # Request raises what the scheme's library raises
             raise ChangeFailed(
                 f"{self._key}: found no answer ({error}), expected the key of the repository [PackageRepository]. "
                 "Check the URL and whether this host can connect to it, or use the text of the key."
@@ -258,9 +264,12 @@ class Packages:
             options = [f"--option={setting}" for setting in [*only, *failing]]
             apt.run(self._module, ["apt-get", "update", *flags, *options], self._patience)
         except ChangeFailed as error:
+            action = f"Check the URL and the key ({self._key.splitlines()[0]})."
+            if "Policy rejected" in str(error):
+                action = OUTDATED_SIGNATURE
             raise ChangeFailed(
-                f"{self._url}: found no index with a valid signature, expected one [PackageRepository]. Check the URL "
-                f"and the key ({self._key.splitlines()[0]}). Output of apt:\n{error}"
+                f"{self._url}: found no index with a valid signature, expected one [PackageRepository]. {action} "
+                f"Output of apt:\n{error}"
             ) from error
         self._fresh = True
 

@@ -110,14 +110,11 @@ import contextlib
 import os
 import re
 import shutil
-import ssl
 import tarfile
-from functools import cached_property
 from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
-from ansible.module_utils.urls import make_context
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, download
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed, difference
@@ -218,18 +215,13 @@ class Installer:
             )
         return path
 
-    @cached_property
-    def _tls(self) -> ssl.SSLContext:
-        """Ansible would read all of the system's CAs again for each file."""
-        return make_context()
-
     def _fetch(self, url: str) -> str:
         # With pipelining, Ansible's default folder is missing on a new host. Ansible would create it with a warning.
         with contextlib.suppress(OSError, RuntimeError):
             os.makedirs(Path.home() / ".ansible/tmp", mode=0o700, exist_ok=True)
         path = os.path.join(self._module.tmpdir, "download")
         try:
-            download.save(url, path, PAUSE_SECONDS, timeout=self._timeout, context=self._tls)
+            download.save(url, path, PAUSE_SECONDS, timeout=self._timeout, context=download.tls_context())
         except download.ERRORS as error:
             text = f"Failure downloading {url}: found {error}, expected the file [PackageRepository]."
             raise ChangeFailed(without_secrets(f"{text} Check the version, the server and the proxy.")) from error

@@ -80,3 +80,21 @@ def test_program_of_a_timer_has_its_own_pyyaml(tmp_path):
     program.write_bytes(zip_application.build(yaml_text))
     code = f"import sys; sys.path[:0] = [{str(program)!r}]; import yaml; print(yaml.safe_load('a: [1]'))"
     assert subprocess.check_output([sys.executable, "-IS", "-c", code], text=True) == "{'a': [1]}\n"
+
+
+def test_modules_run_with_the_python_of_the_distribution_also_if_a_newer_one_exists(tmp_path):
+    newer = tmp_path / "python3.13"
+    newer.write_text("#!/bin/sh\nexit 1\n")
+    newer.chmod(0o700)
+    command = [Path(sys.executable).with_name("ansible"), "a", "-i", "a,", "-c", "local", "--check"]
+    environment = {**os.environ, "PATH": f"{tmp_path}:{os.environ['PATH']}", "ANSIBLE_LOAD_CALLBACK_PLUGINS": "0"}
+    run = subprocess.run(
+        [*command, "-m", "kubeadm.ha.certificate_info"],
+        cwd=ROOT,
+        env=environment,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert run.returncode == 0, run.stdout + run.stderr

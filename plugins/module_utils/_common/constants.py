@@ -85,3 +85,6 @@ MISSING_ROUTES = "/run/bridge-network/missing"
 NETWORK_RECORD_NAMESPACE, NETWORK_RECORD_NAME = "kube-system", "kubeadm-ha-network"
 SETTINGS_RECORD = "kubeadm-ha-settings"
 NETWORK_RECORD = f"/api/v1/namespaces/{NETWORK_RECORD_NAMESPACE}/configmaps/{NETWORK_RECORD_NAME}"
+
+# The only Python that the distribution's packages, such as python3-cryptography, serve.
+SYSTEM_PYTHON = "/usr/bin/python3"

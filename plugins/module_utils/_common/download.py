@@ -7,7 +7,9 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import functools
 import shutil
+import ssl
 import time
 from http.client import HTTPException
 from typing import Any
@@ -17,6 +19,16 @@ from ansible.module_utils.urls import Request
 
 ERRORS = (OSError, HTTPException, ValueError)
 _ATTEMPTS = 3
+
+
+@functools.cache
+def tls_context() -> ssl.SSLContext:
+    """Return the context for downloads on hosts. It trusts the system's CAs, as ``download_check`` does.
+
+    Ansible's own context loads them a second time as DER, which fails with some versions of Python and OpenSSL.
+    Source: python/cpython#151504.
+    """
+    return ssl.create_default_context()
 
 
 def save(url: str, path: str, pause: float, **options: Any) -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import glob
+import importlib.util
 import ipaddress
 import json
 import os
@@ -15,13 +16,14 @@ import re
 import shutil
 import socket
 import subprocess
+import sys
 from collections.abc import Iterable
 from typing import Any
 
 from .._common import constants
 from .._common.files import WRITTEN, read_text
 from .._firewall import ufw
-from .._runtime import runtime_releases
+from .._runtime import old_mirrors, runtime_releases
 from .._runtime.container_runtimes import RUNTIMES
 from .._system import commands, logind, platforms, settings, systemd
 
@@ -73,6 +75,8 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         - ``runtimes``: installed programs of container runtimes.
         - ``runtime_releases``: see ``runtime_releases.running``.
         - ``containerd_archives``: see ``runtime_releases.has_archives``.
+        - ``old_mirrors``: see ``old_mirrors.observe``.
+        - ``other_python``: see ``_other_python``.
         - ``selinux_enforces``: SELinux is enforcing, now or after a reboot.
         - ``hosts_of_cloud_init``: cloud-init writes /etc/hosts at each boot.
         - ``unmanaged``: those of HAProxy and keepalived that run with a file that this collection did not write.
@@ -106,6 +110,8 @@ def collect(*, name_owners: bool = False, data_folders: Iterable[str] = ()) -> d
         "runtimes": [one.command for one in RUNTIMES.values() if shutil.which(one.command, path=_PATH)],
         "runtime_releases": runtime_releases.running(),
         "containerd_archives": runtime_releases.has_archives(),
+        "old_mirrors": old_mirrors.observe(),
+        "other_python": _other_python(),
         "selinux_enforces": _selinux_enforces(),
         "hosts_of_cloud_init": _CLOUD_INIT_HOSTS in (read_text("/etc/hosts") or ""),
         "unmanaged": [name for name in _REPLACED if is_unmanaged(name) and systemd.runs(name)],
@@ -117,6 +123,14 @@ def lacking_cpu_flags(cpuinfo: str) -> list[str]:
     """Return the flags of x86-64-v2 that the processor lacks. Only x86 processors have the line ``flags``."""
     flags = re.search(r"(?m)^flags\s*:(.*)", cpuinfo)
     return sorted(_X86_64_V2 - {*flags[1].split()}) if flags else []
+
+
+def _other_python() -> str:
+    """Return Ansible's Python if it lacks cryptography, and the distribution's package would not serve it."""
+    is_of_distribution = sys.prefix == sys.base_prefix and os.path.realpath(sys.executable) == os.path.realpath(
+        constants.SYSTEM_PYTHON
+    )
+    return "" if is_of_distribution or importlib.util.find_spec("cryptography") else sys.executable
 
 
 def _selinux_enforces() -> bool:

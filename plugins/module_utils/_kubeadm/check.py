@@ -18,6 +18,9 @@ from . import retired
 from . import values as config_values
 from .values import show
 
+SEPARATE_GATEWAY = "listen-client-http-urls"
+"""With this flag, etcd's client port serves only gRPC. All modules use the JSON gateway on that port."""
+
 # Required fields by object.
 _REQUIRED = {
     "BootstrapTokenDiscovery": ("apiServerEndpoint",),
@@ -267,6 +270,10 @@ class _Walk:
         flags = [name for name, _value in config_values.arguments(etcd.get("extraArgs"))]
         for flag in removed_etcd_flags(flags, tag, self.version):
             self.problems.append(removed_etcd_flag(self.host, f"{where}.extraArgs", flag))
+        if SEPARATE_GATEWAY in flags:
+            found, expected = f"the flag {SEPARATE_GATEWAY}", "HTTP and gRPC on etcd's client port"
+            action = "Remove it. With it, no run can reach etcd to check, save or repair it."
+            self.wrong(f"{where}.extraArgs", found, expected, action, "UnsupportedSetting")
 
     def _rule_KubeletConfiguration(self, component: Mapping[str, Any], where: str) -> None:
         gates = component.get("featureGates")

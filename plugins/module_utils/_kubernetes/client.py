@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import copy
 import os
+import time
 import urllib.parse
 from collections.abc import Iterator
 from typing import Any
@@ -29,6 +30,10 @@ CLUSTER_INFO = "/api/v1/namespaces/kube-public/configmaps/cluster-info"
 
 _PAGE = 250
 _LOST_ETCD = "rpc error: code = Unavailable"  # the admission gives it the status 403
+_TOO_MANY_REQUESTS = 429
+_LONGEST_PAUSE_SECONDS = 5.0
+_BUSY_PAUSES = (0.1, 0.1, 0.2, 0.4)
+"""The pauses after status 429, as parts of the time-out. An API server gives it while its caches start."""
 _IMPATIENT = (0.2, 0.2, 0.2, 0.4)
 """The time-outs of the first attempts of a read, as parts of the full one.
 
@@ -47,6 +52,19 @@ class KubeApi(JsonClient):
         super().__init__(config.server, context, timeout)
 
     def request(self, method: str, path: str, *arguments: Any, **options: Any) -> Document:
+        """Repeat a request for which the server was too busy. For an eviction, that status is a budget's answer."""
+        with repeated.request() as failures:
+            for part in () if path.partition("?")[0].endswith("/eviction") else _BUSY_PAUSES:
+                try:
+                    return self._send(method, path, *arguments, **options)
+                except RequestFailed as error:
+                    if error.status != _TOO_MANY_REQUESTS:
+                        raise
+                    failures.append(error)
+                time.sleep(min(part * self._timeout, _LONGEST_PAUSE_SECONDS))
+            return self._send(method, path, *arguments, **options)
+
+    def _send(self, method: str, path: str, *arguments: Any, **options: Any) -> Document:
         """Like a read, a dry run is repeated if it meets a connection that an etcd host has reset."""
         with repeated.request(is_answer=_is_denial) as failures:
             for _attempt in _IMPATIENT if "dryRun=All" in path else ():

@@ -36,7 +36,9 @@ def installation(api: KubeApi) -> Document:
     agents = api.find(_AGENTS)
     try:
         pools = {pool["metadata"]["name"]: pool["spec"] for pool in api.get(_POOLS)["items"]}
-    except RequestFailed:  # an API server serves custom resources only a moment after its start
+    except RequestFailed as error:
+        if error.status not in (404, 503):  # an API server serves custom resources only a moment after its start
+            raise
         pools = {}
     state: Document = {"pool_modes": sorted({_mode(pool) for pool in pools.values() if _is_for_pods(pool)})}
     disabled = sorted(name for name, pool in pools.items() if pool.get("disabled"))

@@ -13,11 +13,11 @@ import base64
 import copy
 import json
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from .._common.problems import CLUSTER, Problem, Refusal, refuse
+from .._common.problems import CLUSTER, Problem, refuse
 from . import toml
 from .container_runtimes import CONTAINERD, CRIO, DOCKER, Mirror, Mirrors, RuntimeVersion, has_table, socket_path
 from .containerd_imports import CRI_IMAGES, CRI_RUNTIME, CRI_V1
@@ -195,7 +195,7 @@ def _login(registry: str, username: str, password: str) -> Settings:
 
 
 def _containerd_config(version: RuntimeVersion, wanted: Wanted) -> Settings:
-    ours = {
+    ours: Settings = {
         "sandbox_image": wanted.sandbox_image,
         "cni": {"bin_dir": wanted.cni_bin_dir, "conf_dir": CNI_CONFIG},
         "containerd": {
@@ -206,8 +206,13 @@ def _containerd_config(version: RuntimeVersion, wanted: Wanted) -> Settings:
                 }
             }
         },
-        **({} if _has_old_mirrors(wanted) else {"registry": {"config_path": CONTAINERD_HOSTS}}),
     }
+    refuse(mixed_mirrors(wanted.cri, wanted.mirrors))
+    if not _has_old_mirrors(wanted.cri):
+        ours["registry"] = {"config_path": CONTAINERD_HOSTS}
+    elif version >= (2, 0):
+        # 2.2.0 and 2.2.1 have a default folder, which excludes these mirrors. Source: containerd/containerd#12612.
+        ours["registry"] = {"config_path": ""}
     for registry, login in wanted.credentials.items():
         # Nothing else has passwords for mirrors. containerd 2.4.3 announces its removal for 2.7 (RELEASES.md).
         ours = merged(ours, {"registry": {"configs": _login(registry, *login)}})
@@ -251,18 +256,23 @@ def _not_read(config_version: int, settings: Mapping[str, Any]) -> Iterator[tupl
             yield f"the table {name!r}", f"Move its settings to the table plugins.{_TABLES_BEFORE_4[name]!r}."
 
 
-def _has_old_mirrors(wanted: Wanted) -> bool:
+def _has_old_mirrors(cri: Mapping[str, Any]) -> bool:
     """Whether the user's settings have mirrors in containerd's old format, which excludes the new one."""
-    registry = wanted.cri.get("registry", {})
-    old = "mirrors" in registry or any("tls" in config for config in registry.get("configs", {}).values())
-    if old and wanted.mirrors:
-        subject, found = "cluster_containerd_cri_settings.registry", "mirrors or tls"
-        expected, action = (
-            "no mirrors, because cluster_registry_mirrors has some",
-            "Use cluster_registry_mirrors for all.",
-        )
-        raise Refusal([Problem(CLUSTER, subject, found, expected, action, "ConflictingVariables")])
-    return old
+    registry = cri.get("registry", {})
+    return "mirrors" in registry or any("tls" in config for config in registry.get("configs", {}).values())
+
+
+def mixed_mirrors(cri: Mapping[str, Any], mirrored: Collection[str]) -> list[Problem]:
+    """Refuse mirrors in both of containerd's formats. ``mirrored`` has the registries of cluster_registry_mirrors."""
+    registry = cri.get("registry", {})
+    if mirrored and _has_old_mirrors(cri):
+        found, expected = "mirrors or tls", "no mirrors, because cluster_registry_mirrors has some"
+    elif registry.get("mirrors") and registry.get("config_path"):
+        found, expected = "mirrors and config_path", "only one of them"
+    else:
+        return []
+    subject, action = "cluster_containerd_cri_settings.registry", "Use cluster_registry_mirrors for all."
+    return [Problem(CLUSTER, subject, found, expected, action, "ConflictingVariables")]
 
 
 def _version_3(cri: Mapping[str, Any], version: RuntimeVersion) -> Settings:

@@ -9,10 +9,10 @@ site.yml installs it on new hosts. Only upgrade.yml changes it on nodes and etcd
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, invalid_variable
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes, runtime_files
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import (
@@ -30,7 +30,10 @@ _ROLE_SOURCES = ("container_runtime_packages", "container_runtime_repository")
 _USER_SOURCES = ("cluster_containerd_repository", *_ROLE_SOURCES)
 _MIRRORS = ("cluster_release_url", "cluster_package_repository")
 URL = "cluster_containerd_url"
+_CRI_SETTINGS, _REGISTRY_MIRRORS = "cluster_containerd_cri_settings", "cluster_registry_mirrors"
 VARIABLES = (
+    _CRI_SETTINGS,
+    _REGISTRY_MIRRORS,
     VERSION,
     URL,
     "cluster_container_runtime",
@@ -57,6 +60,7 @@ class Runtime:
         replaces_1: the default release of containerd is also for hosts with containerd 1.
         lacks_mirror: Kubernetes comes from a mirror, and containerd has none. So its server may be out of reach.
         obstacle: why a host without containerd cannot get the default release.
+        mirrored: the registries in ``cluster_registry_mirrors``.
     """
 
     name: str = CONTAINERD
@@ -65,10 +69,16 @@ class Runtime:
     replaces_1: bool = False
     lacks_mirror: bool = False
     obstacle: str = ""
+    mirrored: frozenset[str] = frozenset()
 
     @classmethod
     def from_variables(cls, values: Mapping[str, Any], kubernetes: Version) -> Runtime:
-        """Read those of ``VARIABLES`` that a host has. CRI-O follows Kubernetes if its repository does."""
+        """Read those of ``VARIABLES`` that a host has."""
+        return replace(cls._with_version(values, kubernetes), mirrored=frozenset(values.get(_REGISTRY_MIRRORS) or ()))
+
+    @classmethod
+    def _with_version(cls, values: Mapping[str, Any], kubernetes: Version) -> Runtime:
+        """CRI-O follows Kubernetes if its repository does."""
         name, minor = values.get("cluster_container_runtime", CONTAINERD), f"1.{kubernetes.minor}"
         if values.get(VERSION, DISTRIBUTION) != DISTRIBUTION:
             return cls(name, values[VERSION], is_set=True)
@@ -130,8 +140,23 @@ def _numbers(release: str) -> list[int]:
 
 
 def check_inventory(host: str, values: Mapping[str, Any], kubernetes: Version) -> list[Problem]:
-    """Return why a host cannot get the version in its variables."""
+    """Return why a host cannot get the runtime in its variables."""
     wanted = Runtime.from_variables(values, kubernetes)
+    return _check_version(host, wanted, values, kubernetes) + _check_mirrors(wanted, values.get(_CRI_SETTINGS) or {})
+
+
+def _check_mirrors(wanted: Runtime, cri: Mapping[str, Any]) -> list[Problem]:
+    registry = cri.get("registry", {})
+    if wanted.name != CONTAINERD or not isinstance(registry, Mapping):  # another check reports such a value
+        return []
+    configs = registry.get("configs", {})
+    if not isinstance(configs, Mapping) or not all(isinstance(config, Mapping) for config in configs.values()):
+        subject, action = f"{_CRI_SETTINGS}.registry.configs", "Write the settings of each registry below its name."
+        return [invalid_variable(subject, "another form", "a mapping for each registry", action)]
+    return runtime_files.mixed_mirrors(cri, wanted.mirrored)
+
+
+def _check_version(host: str, wanted: Runtime, values: Mapping[str, Any], kubernetes: Version) -> list[Problem]:
     if not wanted.is_set:
         return []
     version, repository = parse_version(wanted.version), values.get("cluster_crio_repository")

@@ -13,6 +13,7 @@
       ansible.builtin.uri:
         url: http://127.0.0.1:{{ load_balancer_monitor_port }}/
         use_proxy: false
+        validate_certs: false # otherwise Ansible loads the CAs also for HTTP, which fails with some versions of OpenSSL
       register: __load_balancer_answer
       until: __load_balancer_answer.status == 200
       retries: 30

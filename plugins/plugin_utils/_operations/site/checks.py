@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import quo
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.preset_objects import POLICIES
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, phases
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.check import SEPARATE_GATEWAY
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import pod_routes
@@ -42,6 +43,8 @@ from ..._subjects.hosts import host_changes, host_software, machine_checks, open
 from ..._subjects.network import coredns, endpoint, endpoint_move, node_proxies, proxy_move, virtual_ip_placement
 from . import build, kubespray, profile_steps
 from .effective import Effective
+
+_CODES_OF_VERSIONS = ("KubeadmVersion", "KubeletVersion", "KubectlVersion", "HeldPackage", "Downgrade")
 
 
 @dataclass(frozen=True)
@@ -185,6 +188,8 @@ def _list_of_members(run: Run) -> ErrorsAndWarnings:
         return [], []
     found = "no answer from this host's member, although its API server answers"
     action = "See the log of etcd on this host."
+    if SEPARATE_GATEWAY in run.source.etcd.flags:
+        action = f"Remove --{SEPARATE_GATEWAY} from each member. With it, etcd's client port answers only gRPC."
     return [Problem(run.plan.api_host or CLUSTER, "etcd", found, "the list of members", action, "EtcdUnreachable")], []
 
 
@@ -480,7 +485,15 @@ def _programs(run: Run) -> ErrorsAndWarnings:
             warnings += installation.check_skew(host, version, observation.programs)
         else:
             errors += installation.check_member(host, method, version, observation.programs, unit)
-    return errors, warnings + installation.check_nodes(version, run.source.nodes)
+    warnings += installation.check_nodes(version, run.source.nodes)
+    if run.source.api_answers and _version(run)[0]:
+        return _without_versions(errors), _without_versions(warnings)
+    return errors, warnings
+
+
+def _without_versions(problems: Sequence[Problem]) -> list[Problem]:
+    """Leave out what follows for each host if the inventory has another version than the cluster."""
+    return [problem for problem in problems if problem.code not in _CODES_OF_VERSIONS]
 
 
 def _runtimes(run: Run) -> ErrorsAndWarnings:
@@ -497,6 +510,17 @@ def _runtime_files(run: Run) -> ErrorsAndWarnings:
     new = [host for host, observation in run.with_kubelet.items() if not observation.is_member]
     observations = {host: observation for host, observation in run.with_kubelet.items() if host in run.plan.steps}
     return machine_checks.sort_out(host_software.missing_runtime_files(observations), new, run.wanted.needs)
+
+
+def _old_mirrors(run: Run) -> ErrorsAndWarnings:
+    findings = [
+        finding
+        for host, observation in run.with_kubelet.items()
+        if host in run.plan.steps
+        for finding in host_software.old_mirrors(host, run.wanted.runtime_of(host), observation)
+    ]
+    errors = [finding.problem for finding in findings if finding.status == FAIL]
+    return errors, [finding.problem for finding in findings if finding.status == WARN]
 
 
 def _cordoned(run: Run) -> ErrorsAndWarnings:
@@ -746,6 +770,7 @@ OF_STEPS: tuple[Check, ...] = (
     _programs,
     _runtimes,
     _runtime_files,
+    _old_mirrors,
     _cordoned,
     _taken_over,
     _virtual_ip,

@@ -8,11 +8,13 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD, DOCKER, RUNTIMES
+from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.runtime_files import CONTAINERD_CONFIG
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.runtime_paths import BASE_SPEC
 
 from ..._input import installation
+from ..._input.runtimes import Runtime
 from ..._input.wanted import Wanted
 from ..._state.findings import FAIL, WARN, Finding
 from ..._state.observation import Observation
@@ -64,6 +66,24 @@ def missing_runtime_files(looks: Mapping[str, Observation]) -> Iterator[Finding]
             expected = f"the file that {name} names, because containerd starts {pods} without it"
             action = f"Put it on the host, or remove {name} from this host's cluster_containerd_cri_settings."
             yield Finding(status, Problem(host, path, "no file", expected, action, "RuntimeFile"))
+
+
+def old_mirrors(host: str, runtime: Runtime, observation: Observation) -> Iterator[Finding]:
+    """Judge the mirrors in the old format that the file of containerd has on this host."""
+    mirrors = observation.machine.get("old_mirrors")
+    if runtime.name != CONTAINERD or not mirrors:
+        return
+    if runtime.mirrored:
+        if lost := sorted({*mirrors["kept"]} - runtime.mirrored):
+            found, expected = f"mirrors of {some(lost)} in the old format", "all mirrors in one format"
+            action = "Add them to cluster_registry_mirrors, or remove them from this file."
+            problem = Problem(host, CONTAINERD_CONFIG, found, expected, action, "ConflictingVariables")
+            yield Finding(FAIL, problem)
+    elif mirrors["present"] and "ubuntu" in observation.machine["os"] and observation.release_of(runtime)[:2] == "1.":
+        # No setting prevents this, because these releases also replace an empty config_path in a file of version 2.
+        found, expected = f"mirrors of {some(mirrors['present'])} in the old format", "mirrors that survive an update"
+        action = "Move them to cluster_registry_mirrors. After an update to Ubuntu's containerd 2.2.1, no pod starts."
+        yield Finding(WARN, Problem(host, CONTAINERD_CONFIG, found, expected, action, "UnsupportedSetting"))
 
 
 def needs_upstream(look: Observation | None, runtime: str | None) -> bool:

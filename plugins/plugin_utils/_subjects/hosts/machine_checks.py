@@ -138,7 +138,16 @@ def _checks_of_all_nodes(candidate: Candidate, version: Version, needs: Needs) -
         check_disks(candidate.host, candidate.machine),
         _clock_service(candidate),
         _resolver(candidate, needs),
+        _python(candidate),
     )
+
+
+def _python(candidate: Candidate) -> Iterator[Finding]:
+    python = candidate.machine.get("other_python")
+    if python and (candidate.control_plane or candidate.etcd):
+        found, expected = f"{python}, without cryptography", "one that the package python3-cryptography serves"
+        action = f"Set ansible_python_interpreter to {constants.SYSTEM_PYTHON}."
+        yield Finding(FAIL, Problem(candidate.host, "Ansible's Python", found, expected, action, "MissingPackage"))
 
 
 def _node_name(candidate: Candidate) -> Iterator[Finding]:

@@ -240,7 +240,7 @@ def test_sources_that_apt_does_not_read_are_ignored(host: Host, name: str, entry
 
 
 def test_key_is_downloaded_only_once(host: Host) -> None:
-    with mock.patch.object(held_packages, "open_url") as server:
+    with mock.patch.object(held_packages.Request, "open") as server:
         server.return_value.read.return_value = KEY.encode()
         host.run(key=f"{URL}Release.key")
         assert host.run(key=f"{URL}Release.key") == []
@@ -282,3 +282,11 @@ def test_downgrade_is_an_error_unless_requested(host: Host) -> None:
     assert host.deeds == before
     host.run(downgrade=True)
     assert host.is_as_wanted
+
+
+def test_outdated_signature_is_not_blamed_on_the_key(host: Host) -> None:
+    error = "Sub-process /usr/bin/sqv returned an error code (1), error message is: Error: Policy rejected packet type"
+    with mock.patch.object(Host, "_fetched", return_value=(100, "", error)), pytest.raises(ChangeFailed) as failure:
+        host.run()
+    assert "cluster_install_method to binaries" in str(failure.value)
+    assert "Check the URL" not in str(failure.value)

@@ -291,3 +291,19 @@ def test_dry_run_is_repeated_after_a_reset_by_etcd_but_no_write(ca, tmp_path, qu
         except RequestFailed as error:
             found = error.status
     assert (found, [one.body for one in server.requests]) == (result, [{"kind": "Pod"}] * requests)
+
+
+@pytest.mark.parametrize(
+    ("path", "refusals", "requests"),
+    [("/api/v1/pods", 2, 3), ("/api/v1/pods", 9, 5), ("/api/v1/namespaces/a/pods/b/eviction?dryRun=All", 2, 1)],
+)
+def test_busy_server_is_asked_again_but_a_budget_is_not(
+    ca: Identity, tmp_path: Path, path: str, refusals: int, requests: int
+) -> None:
+    answers = iter([status(429, "storage is (re)initializing")] * refusals + [(200, {})])
+    admin = ca.issue("kubernetes-admin")
+    with https_server.serve(lambda _request: next(answers), ca, tmp_path) as server:
+        client = kube_api.KubeApi(kubeconfig.Kubeconfig(server.url, ca.pem, admin.pem, admin.key_pem), 2)
+        with contextlib.nullcontext() if requests > refusals else pytest.raises(RequestFailed, match="429"):
+            client.create(path, {})
+    assert len(server.requests) == requests

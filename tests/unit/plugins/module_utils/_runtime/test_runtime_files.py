@@ -313,3 +313,9 @@ def test_proxy_is_in_a_drop_in_of_the_service() -> None:
     assert file.path == "/etc/systemd/system/crio.service.d/90-kubeadm-ha-proxy.conf"
     assert file.content.endswith('[Service]\nEnvironment="http_proxy=http://a/%%20b"\n')
     assert runtime_files.proxy_file("crio.service", {}).content == ""
+
+
+def test_old_mirrors_end_the_default_folder_of_containerd_2() -> None:
+    registry = {"mirrors": {"docker.io": {"endpoint": ["https://a.example.com"]}}}
+    read = config(CONTAINERD, (2, 2), wanted(cri={"registry": registry}))
+    assert read["plugins"]["io.containerd.cri.v1.images"]["registry"] == {**registry, "config_path": ""}

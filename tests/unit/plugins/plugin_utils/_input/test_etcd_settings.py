@@ -147,3 +147,8 @@ def test_invalid_topologies_are_an_error(variables: dict[str, Any], etcd: list[s
     (problem,) = topology(variables, *etcd)
     assert (problem.subject, problem.code) == (subject, code)
     assert problem.host == (etcd[0] if subject == "groups" else CLUSTER)
+
+
+def test_gateway_cannot_move_to_a_port_of_its_own() -> None:
+    problems = check(cluster_etcd_extra_args={"listen-client-http-urls": "https://127.0.0.1:2383"})
+    assert {problem.code for problem in problems} == {"UnsupportedSetting"}

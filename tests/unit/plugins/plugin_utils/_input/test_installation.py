@@ -289,3 +289,18 @@ def test_plan_warns_of_nodes_with_an_old_kubelet(kubelet: str, known: bool) -> N
     cluster = SimulatedCluster(1, 1).converge()
     cluster.nodes["w1"]["kubelet"] = kubelet
     assert [problem.host for problem in cluster.plan().warnings] == (["node w1"] if known else [])
+
+
+@pytest.mark.parametrize("method", [BINARIES, PACKAGES, EXISTING])
+def test_raised_version_gives_one_error(method: str) -> None:
+    cluster = SimulatedCluster(3, 2).converge()
+    seen = {
+        name: look and dataclasses.replace(look, programs=found(), kubelet_unit=UNIT, preparation=PREPARED)
+        for name, look in cluster.looks().items()
+    }
+    wanted = cluster.wanted(installations=dict.fromkeys(seen, Installation(method)))
+    made = site.make(dataclasses.replace(wanted, version=VERSION._replace(minor=VERSION.minor + 1)), seen)
+    assert [(problem.subject, problem.code) for problem in made.refusals] == [
+        ("cluster_kubernetes_version", "FixedSetting")
+    ]
+    assert not [problem for problem in made.warnings if problem.code.startswith("Kube")]

@@ -112,3 +112,12 @@ def test_selinux_changes_only_where_the_plan_says_so(host, chosen, changes):
     assert bool(selinux.lines({"w1": chosen}, {"w1": host})) == changes
     given = {"__preflight_plan": {"default_selinux": selinux.default_for(host)}, "cluster_selinux": chosen}
     assert evaluator("preflight", **given)("{{ preflight_selinux }}") == ("permissive" if changes else "keep")
+
+
+@pytest.mark.parametrize(
+    ("enforces", "present", "target", "warns"),
+    [(True, "v1.36.2", "1.37.1", True), (True, "v1.37.1", "1.38.0", False), (False, "v1.36.2", "1.37.1", False)],
+)
+def test_upgrade_warns_once_of_the_new_labels_of_volumes(enforces, present, target, warns):
+    host = replace(NEW, machine={"selinux_enforces": enforces})
+    assert bool(selinux.before_upgrade({"w1": present}, selinux.versions.parse(target), {"w1": host})) == warns

@@ -426,3 +426,8 @@ def test_commands_for_firewalld_let_pods_with_ipv6_find_their_neighbours() -> No
     machine = {"services": ["firewalld"], "blocked": [firewalls.POD_TRAFFIC], "interface": "eth0"}
     (problem,) = firewalls.check("w1", machine, [firewalls.POD_TRAFFIC], "nodes", "10.244.0.0/16,fd00:244::/56")
     assert "--add-interface=cni0" in problem.action
+
+
+def test_python_that_cannot_get_cryptography_is_refused_only_where_keys_are_handled() -> None:
+    assert refused(other_python="/usr/bin/python3.12") == ["MissingPackage"]
+    assert refused(other_python="/usr/bin/python3.12", control_plane=False) == []
