@@ -146,6 +146,11 @@ CODES = {
         "Put the file on the host, or [remove the setting](operations/export.md#files-of-containerd) from this "
         "host's variables.",
     ),
+    "SELinuxMount": Code(
+        "From Kubernetes 1.37 on, a node with SELinux can mount a volume with only one label. If two pods with "
+        "different labels share it, the second one does not start.",
+        "Set `securityContext.seLinuxChangePolicy` of such pods to `Recursive` before the upgrade.",
+    ),
     "WrongProgram": Code(
         "The installed program does not have the expected version or files.",
         "Correct the URL, or the file on the mirror.",
