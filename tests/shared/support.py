@@ -27,6 +27,7 @@ from ansible.utils.vars import merge_hash
 from canary import Canary
 from kubelab import readiness, settings
 from kubelab.lab import Lab
+from results import validated
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
@@ -116,7 +117,7 @@ class Run:
     def result(self):
         """The last ``operation_result``, or empty."""
         statistics = (line["result"].get("ansible_stats", {}).get("data", {}) for line in reversed(self.tasks))
-        return next((one["operation_result"] for one in statistics if "operation_result" in one), {})
+        return next((validated(one["operation_result"]) for one in statistics if "operation_result" in one), {})
 
     @property
     def failures(self) -> list[str]:

@@ -5,7 +5,8 @@
 
 A playbook calls this action once or more for each step, in this order:
 
-1. ``open`` checks the groups, the command line and the variables that restrict the run.
+1. ``open`` replaces the result file of an earlier run. It checks the groups, the command line and the variables
+   that restrict the run.
 2. ``lease`` keeps other runs out, if this one changes the cluster. It is among the tasks that make the plan.
 3. ``check`` refuses a state of the cluster in which the operation cannot begin. Only some plans need it this early.
 4. ``approve`` does the same, prints the digest of the plan, and compares it with ``cluster_approved_plan``.
@@ -29,13 +30,20 @@ from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import lease_file
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
+    CLUSTER,
+    Problem,
+    describe,
+    listed,
+    some,
+)
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import (
     advice,
     approve_step,
     lease,
     lease_step,
     open_step,
+    output,
     result,
     rules,
     run_notes,
@@ -66,6 +74,7 @@ class ActionModule(PlanAction):
         # --skip-tags or a condition of the user can leave out the first play, which has the step open.
         if step == "open" or run.notes.get("operation") != run.name:
             open_step.begin_notes(run, is_open_step=step == "open")
+            open_step.begin_result(run)
         if step == "report":  # it also has to report the refusal of a strategy
             return _report(run)
         refuse(strategy.check(str(self._task.get_play().strategy)))
@@ -113,7 +122,7 @@ def _report(run: Run) -> dict[str, Any]:
             cluster_id=run.notes.get("cluster_id") or run.cluster_id,
         )
     run_notes.add(next=asdict(command) if command else None)
-    return result.from_notes()
+    return result.publish()
 
 
 def _next_command(run: Run) -> advice.Command | None:
@@ -140,7 +149,7 @@ def _gate(run: Run) -> None:
 
 def _hold_lease(run: Run) -> None:
     if warning := lease.check_renewal(run.notes["lease"]):
-        Display().warning(str(warning))
+        output.warn(warning)
     if not run.record.repairs and lease.is_lost(run.notes["lease"]):
         action = "This run has lost the lease. When the other one has ended, run the same command again."
         refuse([lease_file.problem({}, action)], STOPPED)
@@ -152,7 +161,9 @@ def _close(run: Run) -> dict[str, Any]:
     has_only_planned = run.notes["status"] == "planned" or run.check_mode
     problems = [Problem(**fields) for fields in run.notes.get("left", ())]
     problems += success.work_not_done(run.name, run.record, run.results)
-    note_errors(problems)
+    drift = result.drift(run.notes) if has_only_planned else []
+    note_errors(problems + drift)
+    run_notes.add(has_ended=True)
     if has_only_planned:
         run_notes.add(status="planned")
     else:
@@ -160,6 +171,6 @@ def _close(run: Run) -> dict[str, Any]:
     if postponed_hosts := run_notes.read(run_notes.DRAIN_ORDER).get("later"):
         Display().display(f"Left for the next run: {some(postponed_hosts)}. To continue, run the same command again.")
         run_notes.add(next=asdict(advice.Command(run.name, repeat=True)))
-    statistic = result.from_notes()
+    statistic = result.publish()
     run_notes.clear()
-    return statistic | {"error": success.message(run.name, problems)}
+    return statistic | {"error": success.message(run.name, problems) or describe(drift)}

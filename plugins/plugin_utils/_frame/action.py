@@ -12,7 +12,6 @@ from typing import Any
 
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
-from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
@@ -48,7 +47,7 @@ from .._state.foreign_etcd_data import without_foreign_data
 from .._state.node_registration import without_unissued_certificates
 from .._state.observation import Observation
 from .._subjects.bundle import downloads
-from . import run_notes
+from . import output, run_notes
 from .plan import UNCHANGED, Plan
 
 # The options of plans for a whole cluster: its hosts, and what ``node_info`` has found on them.
@@ -96,14 +95,17 @@ def publish(plan: Plan) -> dict[str, Any]:
         AnsibleActionFail: the plan has refusals, or a failure.
     """
     if plan.text:
-        Display().display(plan.text)
+        output.show(plan.text)
+    # A role can plan in the middle of a run, as encryption does in site.yml. The run's result keeps the approved plan.
+    is_first_plan = "digest" not in run_notes.current()
+    if is_first_plan:
+        run_notes.add(plan_text=without_secrets(plan.text))
     refuse(plan.refusals, plan.heading)
     if plan.failure:
         raise AnsibleActionFail(plan.failure)
     if plan.left is not None:
         leave(plan.left)
-    # A role can plan in the middle of a run, as encryption does in site.yml. The run's result keeps the approved steps.
-    if "digest" not in run_notes.current():
+    if is_first_plan:
         run_notes.add(steps=[vars(change) for change in plan.changes], charts=plan.digests)
     return {**plan.values, "groups": plan.groups}
 

@@ -16,7 +16,7 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report, some
 
 from .._input.inventory import GROUPS, Inventory
-from . import approval, lease, records, run_notes, safeguards
+from . import approval, lease, output, records, result, result_files, run_notes, safeguards
 from .action import refuse
 from .current_run import Run
 
@@ -40,6 +40,17 @@ def begin_notes(run: Run, *, is_open_step: bool) -> None:
     run.notes = run_notes.current()
 
 
+def begin_result(run: Run) -> None:
+    """Read what the user wants of the result. Write its files now, which shows that they can be written."""
+    if given_path := run.setting(result_files.VARIABLE):
+        path = os.path.abspath(os.path.expanduser(given_path))
+        refuse(result_files.inside_inventory(path, run.variables["ansible_inventory_sources"]))
+        run_notes.add(result_file=path)
+        result.publish()
+        refuse(result_files.foreign_page(path))
+    run_notes.add(fails_on_drift=bool(run.setting(result.DRIFT_VARIABLE)))
+
+
 def _owner(run: Run) -> str:
     """Return who has started the run and where, for the message of another run that waits for it."""
     user = f"user {os.getuid()}"
@@ -61,7 +72,7 @@ def check_input(run: Run) -> None:
             Display().display(f"Hosts in the group {records.DEAD}, which this run does not contact: {some(dead)}")
     if run.record.names_misspelt:
         for line in report(run.inventory.misspelt(unknown=True)):
-            Display().display(line)
+            output.show(line)
 
 
 def _check_safeguards(run: Run, limit: list[str] | None) -> None:
@@ -77,4 +88,4 @@ def _check_safeguards(run: Run, limit: list[str] | None) -> None:
     warnings = [problem for problem in errors if problem.subject != approval.VARIABLE]
     warnings += safeguards.warnings(run.name, inventory)
     for line in report(warnings):
-        Display().display(line)
+        output.show(line)

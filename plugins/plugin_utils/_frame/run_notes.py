@@ -8,6 +8,7 @@ folder that Ansible creates for a run, and deletes at its end. The folder has th
 
 * ``run``: the state of the present operation. ``RunNotes`` describes it.
 * ``turns``: the order in which the operation takes hosts down, from ``drain_order.DrainOrder.answer``.
+* ``warnings``: a line for each warning of the operation, from ``output``.
 * ``lease-*``, ``order-*`` and ``expired``: only ``frame/lease.py`` uses them.
 """
 
@@ -23,6 +24,7 @@ from ansible import constants
 
 RUN = "run"
 DRAIN_ORDER = "turns"
+WARNINGS = "warnings"
 
 
 class Lease(TypedDict):
@@ -58,6 +60,10 @@ class RunNotes(TypedDict, total=False):
         status: ``refused`` until the step ``approve`` passes. Then it is ``started``, or ``planned`` for a run that
             only shows its plan. The step ``close`` sets ``done``, except after ``planned`` and in check mode. If
             problems are left, it sets ``incomplete`` instead.
+        has_ended: whether the run has come to the step ``close``, which writes it.
+        result_file: the absolute path for the result as JSON, from the step ``open``. It is empty for no file.
+        fails_on_drift: whether a plan with changes is an error, from the same step.
+        plan_text: the plan as it was printed, from ``action.publish``.
         goal: the digest of the inventory. The action ``inventory_check`` writes it.
         charts: the digests of the charts that the plan installs, from the action that makes the plan.
         steps: the fields of each ``approval.Change``, from ``action.publish``.
@@ -80,6 +86,10 @@ class RunNotes(TypedDict, total=False):
     began: float
     widened: bool
     status: Literal["refused", "planned", "started", "done", "incomplete"]
+    has_ended: bool
+    result_file: str
+    fails_on_drift: bool
+    plan_text: str
     goal: str
     charts: Sequence[Any] | None
     steps: list[dict[str, Any]]
@@ -115,6 +125,21 @@ def write(name: str, /, **values: Any) -> None:
     temporary.replace(folder() / name)
 
 
+def append(name: str, line: str) -> None:
+    """Add a line to a file. Several processes can do so at the same time."""
+    folder().mkdir(exist_ok=True)
+    with (folder() / name).open("a", encoding="utf-8", errors="replace") as file:
+        file.write(f"{line}\n")
+
+
+def lines(name: str) -> list[str]:
+    """Return what ``append`` has added to a file."""
+    try:
+        return (folder() / name).read_text(encoding="utf-8").splitlines()
+    except FileNotFoundError:
+        return []
+
+
 def current() -> RunNotes:
     """Return the state of the present operation."""
     return cast(RunNotes, read(RUN))
@@ -128,3 +153,4 @@ def add(**values: Unpack[RunNotes]) -> None:
 def clear() -> None:
     """Forget the present operation. A playbook of the user can import another one after it."""
     write(RUN)
+    (folder() / WARNINGS).unlink(missing_ok=True)

@@ -66,6 +66,7 @@ LATER_ROLES = (
 _CAN_BE_EMPTY = ("container_runtime_repository", "container_runtime_repository_key", "virtual_ip_password")
 _OF_ONE_RUN = (
     *("cluster_approved_plan", "cluster_lease_wait_seconds", "cluster_kubeconfig_path"),
+    *("cluster_result_file", "cluster_fail_on_drift"),
     *("recover_apply", "recover_confirm"),
 )
 # Variables with this prefix that users do not set: those of the plays, of the role cluster_verify, and of a run.
