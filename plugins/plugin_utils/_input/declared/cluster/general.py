@@ -12,6 +12,7 @@ from ..kinds import Variable
 
 _NAME = Type("a name without spaces and quotes", lambda value: value.isprintable() and not {*value} & {*" '\""})
 _SECONDS = Type("a whole number of seconds from 0", lambda value: value >= 0)
+_JSON_FILE = Type("a path that ends with .json", lambda value: value.isprintable() and value.endswith(".json"))
 
 CLUSTER = {
     "cluster_kubernetes_version": Variable(
@@ -32,6 +33,19 @@ CLUSTER = {
         str,
         "The digest of the only [plan that the run may apply](operations/runs.md#approve-a-plan).",
         form=value_formats.DIGEST,
+        shared=True,
+    ),
+    "cluster_result_file": Variable(
+        str,
+        "A file on the controller for [the result as JSON](reference/runs.md#the-result-as-data). The run also writes "
+        "it as Markdown, with the ending `.md`.",
+        form=_JSON_FILE,
+        shared=True,
+    ),
+    "cluster_fail_on_drift": Variable(
+        bool,
+        "Whether `plan.yml` and runs with `--check` fail if changes are pending.",
+        default=False,
         shared=True,
     ),
     "cluster_hook_before_drain": Variable(

@@ -12,6 +12,10 @@ CODES = {
         "Another run is writing the same file, is changing the encryption keys, or is changing a Helm release.",
         "Wait until it ends. If it was killed, it ends by itself.",
     ),
+    "ChangesPending": Code(
+        "The plan has steps, and `cluster_fail_on_drift` is on.",
+        "Read the steps. Apply them, or change the inventory so that it describes the cluster.",
+    ),
     "CommandFailed": Code("A program failed. The message has its output.", "Correct the cause, and run again."),
     "Confirmation": Code(
         "A reset, a restore, a takeover from kubespray, a CA rotation and self-hosting need the cluster's ID as "
