@@ -18,7 +18,9 @@
     - name: Return the result to AWX and other programs
       ansible.builtin.set_stats:
         data:
-          etcd_maintenance_result: "{{ etcd_maintenance_made }}"
+          etcd_maintenance_result: "{{ etcd_maintenance_made | dict2items | selectattr('key', 'in', __public_keys) | items2dict }}"
+      vars:
+        __public_keys: [defragmented, alarms, members]
       run_once: true
 
 - name: Return the result

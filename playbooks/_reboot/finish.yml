@@ -30,6 +30,10 @@
     - name: Return them to AWX and other programs
       ansible.builtin.set_stats:
         data:
-          reboot_result: "{{ reboot_made | combine({'seconds': now().strftime('%s') | int - reboot_made.began_at | int}) }}"
+          reboot_result: >-
+            {{ reboot_made | dict2items | selectattr('key', 'in', __public_keys) | items2dict
+            | combine({'seconds': now().strftime('%s') | int - reboot_made.began_at | int}) }}
+      vars:
+        __public_keys: [cluster_id, hosts, updates]
       run_once: true
       when: ansible_play_hosts == ansible_play_hosts_all

@@ -85,7 +85,11 @@
     - name: Return the result of the repair to AWX and other programs
       ansible.builtin.set_stats:
         data:
-          recover_result: "{{ made | combine({'seconds': now().strftime('%s') | int - started | int, 'restore': restore}) }}"
+          recover_result: >-
+            {{ made | dict2items | selectattr('key', 'in', __public_keys) | items2dict
+            | combine({'seconds': now().strftime('%s') | int - started | int, 'restore': restore}) }}
+      vars:
+        __public_keys: [cluster_id, applied, cases, findings, actions, skipped_hosts, kept, snapshot, refusals]
 
     - name: Print a summary
       ansible.builtin.debug:

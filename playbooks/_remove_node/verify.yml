@@ -33,7 +33,10 @@
       ansible.builtin.set_stats:
         data:
           remove_node_result: >-
-            {{ remove_node_made | combine({'pods': remove_node_pods, 'reset': remove_node_reset_result.removed | default([])}) }}
+            {{ remove_node_made | dict2items | selectattr('key', 'in', __public_keys) | items2dict
+            | combine({'pods': remove_node_pods, 'reset': remove_node_reset_result.removed | default([])}) }}
+      vars:
+        __public_keys: [cluster_id, host, node, role, steps, afterwards]
 
     - name: Print the summary
       ansible.builtin.debug:

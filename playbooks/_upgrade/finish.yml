@@ -48,6 +48,10 @@
     - name: Return them to AWX and other programs
       ansible.builtin.set_stats:
         data:
-          upgrade_result: "{{ upgrade_made | combine({'seconds': now().strftime('%s') | int - upgrade_made.began_at | int}) }}"
+          upgrade_result: >-
+            {{ upgrade_made | dict2items | selectattr('key', 'in', __public_keys) | items2dict
+            | combine({'seconds': now().strftime('%s') | int - upgrade_made.began_at | int}) }}
+      vars:
+        __public_keys: [cluster_id, current, path, kubelets, runtimes, snapshot, rollback]
       run_once: true
       when: ansible_play_hosts == ansible_play_hosts_all

@@ -9,11 +9,10 @@ from typing import Any
 
 from ansible.module_utils.common.validation import check_type_list
 from ansible.plugins.action.normal import ActionModule as Normal
-from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import verdict
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import run_notes, unmanaged_pods
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import output, run_notes, unmanaged_pods
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import refuse
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
@@ -26,7 +25,7 @@ class ActionModule(HostAction, Normal):
         ignored = check_type_list(self._task.args.get("ignored") or [])
         errors, warnings = verdict.sort_out(result.get("findings", ()), ignored)
         if warnings:
-            Display().display("\n".join(["What the drains mean for applications:", *report(warnings)]))
+            output.show("\n".join(["What the drains mean for applications:", *report(warnings)]))
         refuse(errors)
         run_notes.add(unmanaged_pods=result.get("unmanaged", []), forces_drains=unmanaged_pods.are_given_up(ignored))
         return result

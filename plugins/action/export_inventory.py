@@ -14,11 +14,11 @@ from typing import Any
 
 from ansible import constants
 from ansible.errors import AnsibleActionFail
-from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, some
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import output
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import PlanAction, leave, module_errors, refuse
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.export import errors, export, hosts, writing
@@ -59,7 +59,7 @@ class ActionModule(PlanAction):
             last_line = f"A run without --check writes {folder}."
         else:
             last_line = f"The inventory is in {folder}."
-        Display().display(f"{writing.report(exported)}\n{last_line}")
+        output.show_last(f"{writing.report(exported)}\n{last_line}")
         return {
             "changed": bool(new_files),
             "diff": [difference(str(path), "", content.decode()) for path, content in new_files.items()],

@@ -15,7 +15,6 @@ from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
-from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import API_PORT
@@ -25,7 +24,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig, users
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509 as identity
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import git_ignore
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import git_ignore, output
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import dump
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
@@ -143,7 +142,7 @@ class ActionModule(HostAction):
         if bind or unbind:
             result["diff"].append(difference("bindings of users", _lines(unbind), _lines(bind)))
         for name in sorted({one.binding.user for one in unbind if one.binding} - {owner.name for owner in owners}):
-            Display().warning(
+            output.warn(
                 f"user {name}: found bindings, expected none, because the user is no longer in the list [RemovedUser]. "
                 "This run deletes them. Kubernetes cannot revoke certificates. Until it expires, the user's "
                 "certificate keeps the permissions that others have given to this name or its groups."
@@ -188,7 +187,7 @@ class ActionModule(HostAction):
         if refused := [_tracked(owner.path) for owner in tracked if owner in renewed]:
             raise AnsibleActionFail(str(Refusal(refused)))
         for owner in tracked:
-            Display().warning(str(_tracked(owner.path)))
+            output.warn(_tracked(owner.path))
         diffs = []
         for owner in existing:
             folder, name = os.path.split(os.path.abspath(owner.path))

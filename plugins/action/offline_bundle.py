@@ -19,7 +19,7 @@ from ansible.utils.display import Display
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, report
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action, output
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.bundle import bundle_options, requirements
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle import (
@@ -89,7 +89,7 @@ class ActionModule(action.PlanAction):
             ) from None
 
     def _list(self, artifacts: Sequence[Artifact], dest: str | None) -> dict[str, Any]:
-        Display().display(bundle_options.text(artifacts))
+        output.show_last(bundle_options.text(artifacts))
         records = bundle_options.as_records(artifacts)
         return {"changed": self._write_list(dest, records), "artifacts": records}
 
@@ -101,7 +101,7 @@ class ActionModule(action.PlanAction):
                 return False
             if not self._task.check_mode:
                 write_atomic(path, text.encode(), 0o644)
-                Display().display(f"The list is in {os.path.abspath(path)}.")
+                output.show_last(f"The list is in {os.path.abspath(path)}.")
         except OSError as error:
             found = f"{path} ({error.strerror})"
             action.refuse([Problem(CLUSTER, "bundle_list", found, "a file to write", "Correct it.", "InvalidVariable")])
@@ -122,12 +122,12 @@ class ActionModule(action.PlanAction):
         if options["push"]:
             action.refuse(missing_mirrors)
         for problem in requirements.systems_without_apt(options["systems"]):
-            Display().warning(str(problem))
+            output.warn(problem)
 
         supported = [artifact for artifact in artifacts if requirements.can_hold(artifact)]
         lacking = [artifact for artifact in supported if not bundle.has(artifact)]
         if self._task.check_mode:
-            Display().display(bundle_options.text(lacking))
+            output.show_last(bundle_options.text(lacking))
         else:
             downloads = list(_downloads(supported, lacking, bundle, Registries(access, bundle), options["sources"]))
             optional = optional_images | requirements.optional_containerd(inventory)
@@ -141,7 +141,7 @@ class ActionModule(action.PlanAction):
         changes = f"{len(bundle.fetched)} of them new"
         if options["push"]:
             changes += f", {len(pushed)} images pushed"
-        Display().display(f"The bundle {bundle.folder} has {len(bundle.files)} files with {megabytes} MB, {changes}.")
+        output.show_last(f"The bundle {bundle.folder} has {len(bundle.files)} files with {megabytes} MB, {changes}.")
         return {
             "changed": bool(lacking or bundle.fetched or pushed),
             "artifacts": bundle_options.as_records(artifacts),
@@ -232,7 +232,7 @@ def _run_steps(steps: Sequence[_Step], advice_by_optional_step: Mapping[str, str
                 failed.add(name)
                 for problem in refusal.problems:
                     advice = f"{problem.action} {advice_by_optional_step[name]}"
-                    Display().warning(str(replace(problem, action=advice)))
+                    output.warn(replace(problem, action=advice))
             else:
                 problems += refusal.problems
     if problems:

@@ -7,16 +7,29 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 name: compact
 type: stdout
-short_description: Show plays with hosts, changes, failures and messages
+short_description: Show changes, failures and messages, and end with what matters
 version_added: 1.0.0
 description:
-  - Prints the same as P(ansible.builtin.default#callback), without plays that have no hosts and without results that
-    change nothing. Unreachable hosts and messages take one line each, and the message of a failed task appears once.
-  - After Ansible's recap, it prints the time of each play, unless the run has failed. The summary of the playbook comes
-    last. It is the message of a task whose name ends with C(summary).
+  - Prints the same as P(ansible.builtin.default#callback), without results that change nothing, and without the
+    banners of plays that have nothing to show. Unreachable hosts and messages take one line each.
+  - After Ansible's recap, it prints the warnings of the run, its summary, the steps and the digest of a plan,
+    its errors and the next command. The summary is the message of a task whose name ends with C(summary).
   - With more than 20 hosts, those with equal numbers share a line of the recap.
   - Every 30 s, it shows what a long task waits for.
   - With C(-v), it shows every result.
+options:
+  display_skipped_hosts:
+    default: false
+  show_phase_times:
+    description: Print the time of each play after the recap.
+    type: bool
+    default: false
+    version_added: 2.0.0
+    env:
+      - name: KUBEADM_HA_PHASE_TIMES
+    ini:
+      - section: callback_compact
+        key: show_phase_times
 extends_documentation_fragment:
   - default_callback
   - result_format_callback
@@ -32,12 +45,14 @@ from ansible import constants as C
 from ansible.plugins.callback.default import CallbackModule as Default
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import grouped
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import ending, output, run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.progress_lines import Watch
 
+FRAME = "kubeadm.ha.internal.operation"
 MESSAGES = ("debug", "ansible.builtin.debug")
 # The values of a task that failed with a message, and returned nothing else. The first task on a host also has a fact,
 # the path of Python.
-PLAIN_FAILURE = {"ansible_facts", "changed", "exception", "failed", "invocation", "msg"}
+PLAIN_FAILURE = {"ansible_facts", "changed", "exception", "failed", "invocation", "msg", "problems"}
 COUNTS = ("ok", "failures", "dark", "changed", "skipped", "rescued", "ignored")
 
 
@@ -50,15 +65,33 @@ class CallbackModule(Default):
 
     def __init__(self) -> None:
         super().__init__()
+        self._unstarted: Any = None
         self._unannounced: Any = None
         self._starts: list[tuple[str, float]] = []
         self._summary: list[str] = []
+        self._held_failures: list[str] = []
         self._watch = Watch(lambda line: self._display.display(line, color=C.COLOR_VERBOSE))
 
+    def v2_playbook_on_start(self, playbook: Any) -> None:
+        run_notes.empty(run_notes.ENDING)
+        super().v2_playbook_on_start(playbook)
+
     def v2_playbook_on_play_start(self, play: Any) -> None:
-        # Ansible announces a play before it looks for its hosts.
-        self._play = self._unannounced = play
+        # Ansible announces a play before it looks for its hosts. The banner waits until the play has something to show.
+        self._play = self._unstarted = self._unannounced = play
         self._watch.clear()
+
+    def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
+        if task.action != FRAME:
+            self._display_held_failures()
+        if self._unstarted:
+            self._starts.append((self._unstarted.get_name().strip(), time.monotonic()))
+            self._unstarted = None
+            if not run_notes.current():  # the user's playbook goes on after an operation, and may ask for an approval
+                self._display_lines(_take_last_lines())
+        if self._display.verbosity or self.get_option("display_skipped_hosts"):
+            self._announce_play()
+        super().v2_playbook_on_task_start(task, is_conditional)
 
     def v2_runner_on_start(self, host: Any, task: Any) -> None:
         # A host runs one task at a time.
@@ -69,14 +102,10 @@ class CallbackModule(Default):
         self._ended(result)
         super().v2_runner_on_skipped(result)
 
-    def v2_playbook_on_task_start(self, task: Any, is_conditional: bool) -> None:
-        if self._unannounced:
-            super().v2_playbook_on_play_start(self._unannounced)
-            self._starts.append((self._unannounced.get_name().strip(), time.monotonic()))
-            self._unannounced = None
-        super().v2_playbook_on_task_start(task, is_conditional)
-
     def v2_playbook_on_no_hosts_matched(self) -> None:
+        pass
+
+    def v2_playbook_on_no_hosts_remaining(self) -> None:
         pass
 
     def v2_playbook_on_include(self, included_file: Any) -> None:
@@ -85,10 +114,16 @@ class CallbackModule(Default):
         if self._display.verbosity:
             super().v2_playbook_on_include(included_file)
 
+    def v2_on_file_diff(self, result: Any) -> None:
+        if _values(result).get("changed"):
+            self._announce_play()
+        super().v2_on_file_diff(result)
+
     def v2_runner_on_ok(self, result: Any) -> None:
         self._ended(result)
         task, values = _task(result), _values(result)
         if self._display.verbosity or values.get("changed") or values.get("warnings"):
+            self._announce_play()
             super().v2_runner_on_ok(result)
         elif task.action in MESSAGES and "msg" in values:
             lines = values["msg"] if isinstance(values["msg"], list) else [values["msg"]]
@@ -97,24 +132,33 @@ class CallbackModule(Default):
 
     def v2_runner_item_on_ok(self, result: Any) -> None:
         if self._display.verbosity or _values(result).get("changed"):
+            self._announce_play()
             super().v2_runner_item_on_ok(result)
 
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
         self._ended(result)
+        task, values = _task(result), _values(result)
+        if not self._display.verbosity and task.action == FRAME and "results" in values:
+            return  # its items have their own lines
         # Ansible prints the message of a failed task twice, once of them with its place in the code.
-        others = {name for name in _values(result) if not name.startswith("_")} - PLAIN_FAILURE
+        others = {name for name in values if not name.startswith("_")} - PLAIN_FAILURE
         if self._display.verbosity or ignore_errors or others:
+            self._announce_play()
             super().v2_runner_on_failed(result, ignore_errors)
             return
-        text = f"fatal: [{self.host_label(result)}]: {_task(result).get_name()}\n{_values(result)['msg']}"
-        self._display.display(text, color=C.COLOR_ERROR)
+        self._held_failures.append(f"fatal: [{self.host_label(result)}]: {task.get_name()}\n{values['msg']}")
+        # Other hosts can work on their task for minutes. A task for all hosts usually ends the run with its failure.
+        if not task.run_once:
+            self._announce_play()
+            self._display_held_failures()
 
     def v2_runner_item_on_failed(self, result: Any) -> None:
         if not self._display.verbosity and _values(result).get("unreachable"):
             self._display_unreachable(result)
-        elif not self._display.verbosity and _task(result).action == "kubeadm.ha.internal.operation":
-            self._display.display(_values(result).get("msg", ""), color=C.COLOR_ERROR)
+        elif not self._display.verbosity and _task(result).action == FRAME:
+            self._held_failures.append(_values(result).get("msg", ""))
         else:
+            self._announce_play()
             super().v2_runner_item_on_failed(result)
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
@@ -127,13 +171,39 @@ class CallbackModule(Default):
     def v2_playbook_on_stats(self, stats: Any) -> None:
         self._watch.clear()
         super().v2_playbook_on_stats(stats if self._display.verbosity else _grouped(stats))
-        if self._starts and not stats.failures and not stats.dark:
+        if self._starts and self._shows_times():
             self._display.banner("TIME PER PHASE")
             for name, seconds in durations(self._starts, time.monotonic()).items():
                 self._display.display(f"{seconds:7.1f} s  {name}")
-        if self._summary:
+        self._display_ending(stats.custom.get("_run", {}).get("operation_result", {}))
+
+    def _shows_times(self) -> bool:
+        try:
+            return bool(self.get_option("show_phase_times"))
+        except KeyError:  # AWX derives its callback from this one, and loads only the options of its own
+            return False
+
+    def _display_ending(self, result: dict[str, Any]) -> None:
+        last = ending.of(result, output.warnings(), self._summary + _take_last_lines(), self._held_failures)
+        if last.warnings or last.report or last.errors or last.advice:
             self._display.banner("SUMMARY")
-            self._display.display("\n".join(self._summary))
+        self._display_lines(last.warnings, C.COLOR_WARN)
+        self._display_lines(last.report)
+        self._display_lines(last.errors, C.COLOR_ERROR)
+        self._display_lines(last.advice)
+
+    def _display_lines(self, lines: list[str], color: str | None = None) -> None:
+        if lines:
+            self._display.display("\n".join(lines), color=color)
+
+    def _display_held_failures(self) -> None:
+        self._display_lines(self._held_failures, C.COLOR_ERROR)
+        self._held_failures = []
+
+    def _announce_play(self) -> None:
+        if self._unannounced:
+            super().v2_playbook_on_play_start(self._unannounced)
+            self._unannounced = None
 
     def _ended(self, result: Any) -> None:
         self._watch.end((result.host if hasattr(result, "host") else result._host).get_name())
@@ -141,6 +211,13 @@ class CallbackModule(Default):
     def _display_unreachable(self, result: Any) -> None:
         reason = " ".join(str(_values(result).get("msg", "no answer")).split())
         self._display.display(f"unreachable: [{self.host_label(result)}]: {reason}", color=C.COLOR_UNREACHABLE)
+
+
+def _take_last_lines() -> list[str]:
+    """The texts of ``output.show_last`` that have not been printed yet."""
+    lines = run_notes.lines(run_notes.ENDING)
+    run_notes.empty(run_notes.ENDING)
+    return lines
 
 
 def _grouped(stats: Any) -> Any:

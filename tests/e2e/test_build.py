@@ -106,8 +106,16 @@ def unchanged(build: Run) -> tuple[Run, dict[str, int]]:
     return runs[0], counts
 
 
-def test_build_prints_its_times_and_then_its_summary(build: Run, unchanged: tuple[Run, dict[str, int]]) -> None:
-    assert build.output.rindex("PLAY RECAP") < build.output.rindex("TIME PER PHASE")
+def test_second_run_fits_on_one_screen(unchanged: tuple[Run, dict[str, int]]) -> None:
+    assert len(unchanged[0].output.splitlines()) <= 40, unchanged[0].output
+
+
+def test_outcome_tells_a_build_from_a_second_run(build: Run, unchanged: tuple[Run, dict[str, int]]) -> None:
+    assert (build.result["outcome"], unchanged[0].result["outcome"]) == ("changed", "unchanged")
+
+
+def test_build_has_no_empty_banner_and_ends_with_its_summary(build: Run, unchanged: tuple[Run, dict[str, int]]) -> None:
+    assert re.findall(r"(?m)^(?:PLAY|TASK) \[.*\n+(?=PLAY)", build.output) == []
     assert "remote_tmp" not in "".join(line for line in build.output.splitlines() if "WARNING" in line)
     assert unchanged[0].output.splitlines()[-1].startswith("kubeconfig ")
 
@@ -147,7 +155,7 @@ def test_second_run_with_the_installed_collection_and_a_shuffled_inventory_chang
     run = succeed(playbook(inventory=shuffled(folder), book="kubeadm.ha.site", env=installed))
     assert set(run.changed.values()) == {0}
     assert "initialise" not in run.output.split("PLAY RECAP")[0].split("Plan for")[1].split("PLAY")[0]
-    assert re.findall(r"^PLAY \[(.*)\]", run.output.split("Plan for")[1], re.MULTILINE) == ["Verify", "End the run"]
+    assert run.plays[run.plays.index("Plan") + 1 :] == ["Verify", "End the run"]
 
 
 @pytest.mark.parametrize(("server_node", "client_node"), [("w1", "w2"), ("w2", "w1")])

@@ -51,7 +51,7 @@ def test_policy_blocks_unless_the_network_ignores_it(
         assert reads(servers["cp1"])
     again = succeed(playbook(inventory=inventory))
     # The plan and the final health check both warn.
-    assert again.output.count("default/closed") == (0 if ENFORCES[network] else 2)
+    assert again.output.partition("PLAY RECAP")[0].count("default/closed") == (0 if ENFORCES[network] else 2)
     assert ("ignores NetworkPolicy objects" in build.output) is not ENFORCES[network]
     assert reads(servers["w1"]) is not ENFORCES[network]
     api().delete(f"{POLICIES}/closed")

@@ -112,7 +112,7 @@ def test_api_server_accepts_cilium_instead_of_kube_proxy_and_calico(site, reposi
     given = {"cluster_network": "cilium", "cluster_kubeadm_skip_phases": ["addon/kube-proxy"]}
     run = site.play("site", **given, cluster_charts=[entry])
     assert "deadline exceeded" in run.output
-    assert "PLAY [Verify]" not in run.output
+    assert "Verify" not in run.plays
     assert kubectl("cp1", "get daemonsets --namespace kube-system --output name").split() == [
         "daemonset.apps/cilium",
         "daemonset.apps/cilium-envoy",

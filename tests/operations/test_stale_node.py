@@ -21,7 +21,7 @@ def cluster(tmp_path):
 
 
 def line_with(run, beginning):
-    (line,) = re.findall(rf"(?m)^ *(?:Error|Warning): ({re.escape(beginning)}.*)", run.output)
+    (line,) = set(re.findall(rf"(?m)^ *(?:Error|Warning): ({re.escape(beginning)}.*)", run.output))
     return line
 
 

@@ -24,7 +24,7 @@ FIXTURES = "tests/shared/lab_fixtures.py"
 NOT_ON_HOSTS = ("docs/", "changelogs/", "molecule/", ".github/", ".config/")
 ALSO_READ = {
     "e2e": ("README.md",),
-    "integration": ("docs/schemas/", "docs/site.md", "tests/bench/"),
+    "integration": ("docs/site.md", "tests/bench/"),
     "kernel": ("molecule/", ".config/molecule/"),
     "production": ("docs/applications.md", "docs/manifests.md"),
     "scenarios": ("molecule/", ".config/molecule/"),

@@ -15,9 +15,7 @@ def _closed(schema: dict[str, Any]) -> dict[str, Any]:
     return {**schema, "additionalProperties": False} if "required" in schema else schema
 
 
-_SCHEMA = json.loads(
-    (Path(__file__).parents[2] / "docs/schemas/operation_result.json").read_text(), object_hook=_closed
-)
+_SCHEMA = json.loads((Path(__file__).parents[2] / "meta/result.schema.json").read_text(), object_hook=_closed)
 
 
 def validated(result: dict[str, Any]) -> dict[str, Any]:

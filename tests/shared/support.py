@@ -114,6 +114,11 @@ class Run:
         return {(line["on"], subject) for line in self.tasks if line["changed"] for subject in line["subjects"]}
 
     @property
+    def plays(self) -> list[str]:
+        """The names of the plays in which a task has run, in their order."""
+        return list(dict.fromkeys(line["play"] for line in self.tasks))
+
+    @property
     def result(self):
         """The last ``operation_result``, or empty."""
         statistics = (line["result"].get("ansible_stats", {}).get("data", {}) for line in reversed(self.tasks))

@@ -129,7 +129,7 @@ def plan_with_other_versions(cluster: None, inventory: Path) -> Run:
 def test_plan_warns_of_version_skew_of_existing_programs(
     plan_with_other_versions: Run, program: str, found: str, code: str
 ) -> None:
-    lines = plan_with_other_versions.output.splitlines()
+    lines = plan_with_other_versions.output.partition("PLAY RECAP")[0].splitlines()
     (warning,) = [line for line in lines if f"Warning: w1: {program}: found {found} (/usr/local/bin/{program})" in line]
     assert f"[{code}]" in warning
 

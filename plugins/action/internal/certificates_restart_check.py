@@ -8,10 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible.utils.display import Display
-
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import run_notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import output, run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import PlanAction, gather, refuse, wanted_of
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
@@ -32,7 +30,7 @@ class ActionModule(PlanAction):
         state = State(wanted_of({**options, "network_objects": []}, inventory), gather(options, task_vars))
         errors, warnings = restarts.check(state, options["scope"], replaces_ca=options["replaces_ca"])
         for line in report(warnings):
-            Display().display(line)
+            output.show(line)
         if errors:
             run_notes.add(steps=[])  # the plan has noted them, but a refused run has none
         refuse(errors)

@@ -10,11 +10,10 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
-from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action, run_notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import action, output, run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import formats, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.health import request
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.health.evaluation import evaluate
@@ -42,15 +41,15 @@ class ActionModule(action.PlanAction):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         health = evaluate(request.read(options, task_vars, self._templar))
-        Display().display(health.text)
+        output.show_last(health.text)
         for warning in health.warnings:
-            Display().warning(str(warning))
+            output.warn(warning)
         run_notes.add(status="done", next=vars(health.next_command) if health.next_command else None)
         paths = []
         if options["directory"] and not self._task.check_mode:
             files = formats.files(health.report, warnings_fail=options["fail_on"] == "warn")
             paths = _write(options["directory"], files)
-            Display().display(f"The report is in {os.path.dirname(paths[0])}.")
+            output.show_last(f"The report is in {os.path.dirname(paths[0])}.")
         return {"report": health.report, "paths": paths, "fails": health.fails}
 
 

@@ -9,10 +9,8 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
-from ansible.utils.display import Display
-
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import run_notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import output, run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import (
     CLUSTER_OPTIONS,
     PlanAction,
@@ -47,7 +45,7 @@ def _check_groups_and_variables(inventory: Inventory, groups: Mapping[str, list[
     group_errors, group_warnings = inventory.unused_groups(groups)
     problems += group_errors
     if problems and (possible_causes := report([*group_warnings, *inventory.misspelt()])):
-        Display().display("\n".join(possible_causes))
+        output.show("\n".join(possible_causes))
     refuse(problems)
 
 

@@ -13,13 +13,12 @@ from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
-from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import stores
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import partial, replacing
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archive
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import backup_settings, git_ignore
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import backup_settings, git_ignore, output
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.bundle.delivery import Delivering
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.snapshots import sources
@@ -70,7 +69,7 @@ class ActionModule(Delivering):
             on_controller=functools.partial(archive.stored, directory),
         )
         source = sources.named_local(search, options["src"]) if options.get("src") else sources.choose(search)
-        Display().display(source.text)
+        output.show(source.text)
         result = {"changed": False, "host": source.host, "local": source.local, "src": source.src}
         if not (snapshot := source.stored):  # the action local_backup fetches it
             return result | {"path": ""}

@@ -27,7 +27,6 @@ from dataclasses import asdict
 from typing import Any
 
 from ansible.errors import AnsibleError
-from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import lease_file
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
@@ -114,8 +113,8 @@ def _check_cluster(run: Run) -> None:
 
 def _report(run: Run) -> dict[str, Any]:
     command = _next_command(run)
-    if command:
-        Display().display(f"Next, run {command}")
+    if command and not output.has_ending():
+        output.show(f"Next, run {command}")
     if "unfinished" not in run.notes:  # the step approve has not come this far
         run_notes.add(
             unfinished=[work.name for work in run.unfinished_work],
@@ -169,7 +168,7 @@ def _close(run: Run) -> dict[str, Any]:
     else:
         run_notes.add(status="incomplete" if problems else "done")
     if postponed_hosts := run_notes.read(run_notes.DRAIN_ORDER).get("later"):
-        Display().display(f"Left for the next run: {some(postponed_hosts)}. To continue, run the same command again.")
+        output.show_last(f"Left for the next run: {some(postponed_hosts)}. To continue, run the same command again.")
         run_notes.add(next=asdict(advice.Command(run.name, repeat=True)))
     statistic = result.publish()
     run_notes.clear()

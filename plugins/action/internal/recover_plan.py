@@ -8,9 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible.utils.display import Display
-
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import run_notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import output, run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import PlanAction, publish
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import request
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.plan import plan
@@ -36,5 +34,5 @@ class ActionModule(PlanAction):
         if planned.has_advice:
             run_notes.add(next=vars(planned.advice) if planned.advice else None)
         for warning in planned.warnings:
-            Display().warning(str(warning))
+            output.warn(warning)
         return publish(planned)

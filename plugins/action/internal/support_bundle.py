@@ -22,12 +22,11 @@ from urllib.parse import quote
 
 from ansible import constants
 from ansible.errors import AnsibleActionFail, AnsibleError
-from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.scrubber import Scrubber
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import git_ignore
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import git_ignore, output
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health import formats
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import GROUPS, Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.health import bundle_content
@@ -91,7 +90,7 @@ class ActionModule(HostAction):
         except OSError as error:
             found = f"{directory} ({error.strerror})"
             raise _refusal("health_directory", found, "a folder to write to", "Choose another folder.") from error
-        Display().display(f"Support bundle: {path}. Its index.json lists what is missing. Read it before you share it.")
+        output.show_last(f"Support bundle: {path}. Its index.json lists what is missing. Read it before you share it.")
         return {**result, "path": path}
 
     def _passwords(self, host: str, variables: Mapping[str, Any]) -> list[str]:

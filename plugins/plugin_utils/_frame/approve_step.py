@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import lease_fi
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .._input import variables
-from . import advice, approval, lease, rules, run_notes, unmanaged_pods
+from . import advice, approval, lease, output, rules, run_notes, unmanaged_pods
 from .action import refuse
 from .approval import Change
 from .current_run import OFF_VALUES, Run
@@ -77,7 +77,8 @@ def _print_plan(run: Run, planned_steps: Sequence[Change], digest: str) -> None:
     ]
     lines += approval.lines(planned_steps)
     lines.append(f"Digest of this plan: {digest}")
-    Display().display("\n".join(lines))
+    show = output.show if run.applies_plan else output.show_last
+    show("\n".join(lines))
 
 
 def _warn_without_lease(run: Run) -> None:
@@ -85,7 +86,7 @@ def _warn_without_lease(run: Run) -> None:
     if run.answering and not lease.is_held(run.notes["lease"]):
         found, expected = "no lease of this run", "one on a control plane"
         action = f"Start no other run. Check that control planes have flock, and free space in {lease_file.FOLDER}."
-        Display().warning(str(Problem(CLUSTER, "lease", found, expected, action, "OperationRunning")))
+        output.warn(Problem(CLUSTER, "lease", found, expected, action, "OperationRunning"))
 
 
 def _check_and_store_approval(run: Run, planned_steps: Sequence[Change], digest: str) -> None:

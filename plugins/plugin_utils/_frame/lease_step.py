@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import lease_fi
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 
 from .._input.variables import DEFAULTS
-from . import lease, run_notes
+from . import lease, output, run_notes
 from .action import refuse
 from .current_run import Run
 
@@ -77,7 +77,7 @@ class _Waiting:
 def _refuse_or_warn(run: Run, holder: Mapping[str, Any]) -> None:
     """End the run because another one holds the lease. A repair without a quorum only warns, and goes on."""
     if _repairs_without_quorum(run):
-        Display().warning(str(lease_file.problem(holder, "Stop it. A repair without a quorum does not wait.")))
+        output.warn(lease_file.problem(holder, "Stop it. A repair without a quorum does not wait."))
     else:
         refuse([lease_file.problem(holder, "Wait until it has ended, or stop it. Then run the same command again.")])
 

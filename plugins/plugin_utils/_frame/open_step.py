@@ -37,6 +37,7 @@ def begin_notes(run: Run, *, is_open_step: bool) -> None:
     run_notes.add(widened=bool(widened_by) and (widened_by not in run.variables or run.is_on(widened_by)))
     if is_open_step:
         run_notes.write(run_notes.DRAIN_ORDER)
+        run_notes.empty(run_notes.WARNINGS)
     run.notes = run_notes.current()
 
 

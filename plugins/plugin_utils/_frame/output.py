@@ -20,6 +20,24 @@ _CODE = re.compile(r" \[([A-Z][^\s\]]*)]\.")
 def show(text: str) -> None:
     """Print a text that can have warnings in the form of ``problems.report``."""
     Display().display(text)
+    _note_warnings_in(text)
+
+
+def show_last(text: str) -> None:
+    """Print such a text after Ansible's recap if the callback can do that, or else at once."""
+    if has_ending():
+        run_notes.append(run_notes.ENDING, text)
+        _note_warnings_in(text)
+    else:
+        show(text)
+
+
+def has_ending() -> bool:
+    """Return whether the callback ends the output with the texts of ``show_last``, the errors and the next command."""
+    return (run_notes.folder() / run_notes.ENDING).exists()
+
+
+def _note_warnings_in(text: str) -> None:
     for warning in _WARNING_LINE.findall(text):
         note_warning(warning)
 
@@ -32,7 +50,11 @@ def warn(warning: Problem | str) -> None:
 
 def note_warning(text: str) -> None:
     """Keep a warning that was printed in another way."""
-    run_notes.append(run_notes.WARNINGS, " ".join(without_secrets(text).split()))
+    run_notes.append(run_notes.WARNINGS, one_line(without_secrets(text)))
+
+
+def one_line(text: str) -> str:
+    return " ".join(text.split())
 
 
 def warnings() -> list[str]:

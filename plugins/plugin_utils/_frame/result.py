@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The statistic ``operation_result``, which tells AWX and scripts how a run has ended and what to run next.
 
-docs/schemas/operation_result.json describes it.
+meta/result.schema.json describes it.
 """
 
 from __future__ import annotations

@@ -9,6 +9,7 @@ folder that Ansible creates for a run, and deletes at its end. The folder has th
 * ``run``: the state of the present operation. ``RunNotes`` describes it.
 * ``turns``: the order in which the operation takes hosts down, from ``drain_order.DrainOrder.answer``.
 * ``warnings``: a line for each warning of the operation, from ``output``.
+* ``ending``: the lines that the callback ``compact`` prints last, from ``output``. Only that callback creates it.
 * ``lease-*``, ``order-*`` and ``expired``: only ``frame/lease.py`` uses them.
 """
 
@@ -25,6 +26,7 @@ from ansible import constants
 RUN = "run"
 DRAIN_ORDER = "turns"
 WARNINGS = "warnings"
+ENDING = "ending"
 
 
 class Lease(TypedDict):
@@ -85,7 +87,7 @@ class RunNotes(TypedDict, total=False):
     lease: Lease
     began: float
     widened: bool
-    status: Literal["refused", "planned", "started", "done", "incomplete"]
+    status: Literal["refused", "planned", "started", "failed", "done", "incomplete"]
     has_ended: bool
     result_file: str
     fails_on_drift: bool
@@ -140,6 +142,12 @@ def lines(name: str) -> list[str]:
         return []
 
 
+def empty(name: str) -> None:
+    """Let a file exist without any line."""
+    folder().mkdir(exist_ok=True)
+    (folder() / name).write_text("")
+
+
 def current() -> RunNotes:
     """Return the state of the present operation."""
     return cast(RunNotes, read(RUN))
@@ -153,4 +161,3 @@ def add(**values: Unpack[RunNotes]) -> None:
 def clear() -> None:
     """Forget the present operation. A playbook of the user can import another one after it."""
     write(RUN)
-    (folder() / WARNINGS).unlink(missing_ok=True)

@@ -42,8 +42,8 @@ __all__ = [
 
 
 def documentation(code: str) -> str:
-    """Return the place in the documentation that explains a code. ``Port-6443`` has the anchor ``Port``."""
-    return f"docs/messages.html#{code.partition('-')[0]}"
+    """Return the page of the installed collection, and the row, that explain a code. ``Port-6443`` has ``Port``."""
+    return f"docs/messages.md#{code.partition('-')[0]}"
 
 
 def as_record(finding: Finding, waived: str = "") -> dict[str, str]:

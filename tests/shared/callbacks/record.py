@@ -39,6 +39,7 @@ class CallbackModule(CallbackBase):
         host, task, returned = (getattr(result, prefix + name) for name in ("host", "task", "result"))
         line = {
             "host": host.get_name(),
+            "play": self._play_name,
             "task": task.get_name(),
             "module": _module(task),
             "on": str(task.delegate_to or host.get_name()),
@@ -51,6 +52,7 @@ class CallbackModule(CallbackBase):
             stream.write(json.dumps(line, default=str) + "\n")
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
+        self._play_name = play.get_name()
         if play.get_name() == os.environ.get("KUBEADM_HA_KILL"):
             os.kill(os.getpid(), signal.SIGKILL)
 

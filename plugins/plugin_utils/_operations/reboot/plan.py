@@ -42,7 +42,7 @@ def _steps(request: Request, reboots: reboot.Reboot) -> Iterator[Step]:
 
 
 def _values(request: Request, reboots: reboot.Reboot) -> dict[str, Any]:
-    """Return what the plays read from ``reboot_made``. Programs get it as ``reboot_result``."""
+    """Return what the plays read from ``reboot_made``."""
     return {
         **rolling.answer(request.state.wanted, request.state.seen, reboots),
         "began_at": request.now,

@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the plays of recover.yml read from ``recover_made``. Users get it as ``recover_result``. Pure."""
+"""What the plays of recover.yml read from ``recover_made``. Pure."""
 
 from __future__ import annotations
 

@@ -183,7 +183,7 @@ def _lines(request: Request, decisions: _Decisions, *, check_mode: bool) -> Iter
 
 
 def _values(request: Request, decisions: _Decisions) -> dict[str, Any]:
-    """Return what the plays read from ``upgrade_made``. Programs get it as ``upgrade_result``."""
+    """Return what the plays read from ``upgrade_made``."""
     wanted, observations, upgrade = request.state.wanted, request.state.answered, decisions.upgrade
     return {
         **rolling.answer(wanted, request.state.seen, upgrade),

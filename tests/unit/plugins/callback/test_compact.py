@@ -37,8 +37,11 @@ def test_unreachable_host_is_one_line(shown: tuple[CallbackModule, list[str]]) -
 def test_refusal_of_the_lease_is_printed_once(shown):
     callback, lines = shown
     refusal = result("cp1", msg="Nothing was changed.", item="cp1")
-    refusal.task.action = "kubeadm.ha.internal.operation"
+    whole_loop = result("cp1", msg="One or more items failed", results=[refusal.result])
+    refusal.task.action = whole_loop.task.action = "kubeadm.ha.internal.operation"
     callback.v2_runner_item_on_failed(refusal)
+    callback.v2_runner_on_failed(whole_loop)
+    callback._display_held_failures()
     assert lines == ["Nothing was changed."]
 
 

@@ -336,10 +336,10 @@ def test_restarts_are_refused_for_faults_of_their_own_hosts_and_for_dead_members
 
 def test_each_finding_names_an_anchor_of_the_manual():
     page = (Path(__file__).parents[5] / "docs/messages.md").read_text()
-    anchors = {f"docs/messages.html#{code}" for code in re.findall(r"(?m)^\| `(\w+)", page)}
+    anchors = {f"docs/messages.md#{code}" for code in re.findall(r"(?m)^\| `(\w+)", page)}
     given = state({"conditions": {"w1": {"Ready": ""}}})
     named = [one["documentation"] for one in report.make(given, checks.run(given), "a", {}, NOW)["findings"]]
-    assert (named[0], {*named} - anchors) == ("docs/messages.html#NodeNotReady", set())
+    assert (named[0], {*named} - anchors) == ("docs/messages.md#NodeNotReady", set())
 
 
 def test_waived_finding_stays_in_the_report_and_changes_no_status():

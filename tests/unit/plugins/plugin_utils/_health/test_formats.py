@@ -49,7 +49,7 @@ def test_text_has_the_worst_first_and_only_counts_passes() -> None:
         "Unknown: cluster: kubelet: found none, expected one [Down]. Start it.",
         "Warning: w1: kubelet: found none, expected one [Down]. Start it.",
         "Waived: w1: kubelet: found none, expected one [Old]. Start it. (waived: It goes soon.)",
-        "Documentation: docs/messages.html#Down docs/messages.html#Old",
+        "Documentation: docs/messages.md#Down docs/messages.md#Old",
     ]
 
 
@@ -57,7 +57,7 @@ def test_formats_for_people_name_the_anchors_of_problems_only() -> None:
     given = report(finding(code="Port-6443"), finding("pass"))
     files = formats.files(given)
     for content in (formats.text(given), files["health.html"], files["health.xml"]):
-        assert set(re.findall(r"docs/messages.html#([\w-]+)", content)) == {"Port"}
+        assert set(re.findall(r"docs/messages.md#([\w-]+)", content)) == {"Port"}
     assert "\n" not in formats.text(report(finding("pass")))
 
 
