@@ -51,7 +51,7 @@ _BY_GROUP = {
     "load_balancers": ("load_balancer", "virtual_ip"),
 }
 """The roles with which site.yml prepares the hosts of each group."""
-_THROUGH_THE_PLAN = {"virtual_ip": {"cluster_virtual_ip_interface", "cluster_virtual_router_id"}}
+_THROUGH_THE_PLAN = {"virtual_ip": {"cluster_virtual_ip", "cluster_virtual_ip_interface", "cluster_virtual_router_id"}}
 """Variables that a role gets from the plan."""
 _DECIDED_BY_THE_PLAN = {"preflight": {"cluster_kubelet_configuration", "cluster_node_kubelet_configuration"}}
 """Variables that a role reads only without a plan. A change of them prepares no host again."""
@@ -68,6 +68,9 @@ class LookupModule(LookupBase):
 def collect(terms: list[Any], given: Mapping[str, Any], templar: Templar) -> str:
     """The result of the lookup. The action node_info compares it with the record, and must get the same text."""
     roles = {role for group in given.get("group_names", ()) for role in _BY_GROUP.get(group, ())}
+    is_control_plane = "control_plane" in given.get("group_names", ())
+    if is_control_plane and templar.template(given.get("cluster_virtual_ip_provider", "")) == "kube-vip":
+        roles.add("virtual_ip")
     read, prefixes = frozenset().union(*map(_read_by, roles)), tuple(f"{role}_" for role in roles)
     found = {}
     for name in given:

@@ -31,19 +31,15 @@ _list:
   elements: str
 """
 
-from pathlib import Path
 from typing import Any
 
 from ansible.plugins.lookup import LookupBase
+
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import kubeconfig_files
 
 
 class LookupModule(LookupBase):
     """See DOCUMENTATION."""
 
     def run(self, terms: list[Any], variables: dict[str, Any] | None = None, **kwargs: Any) -> list[str]:
-        known = variables or {}
-        folder = Path(known.get("inventory_dir") or ".").absolute()
-        paths = [folder / "kubeconfig", folder / ".kube/kubeconfig"]
-        if any(folder.is_relative_to(source) for source in known.get("ansible_inventory_sources", ())):
-            paths.reverse()
-        return [str(next(filter(Path.exists, paths), paths[0]))]
+        return [kubeconfig_files.default_path(variables or {})]

@@ -42,7 +42,7 @@ def compare(inventory: Path, *, is_new: bool) -> tuple[float, float, str]:
     """The ratio of the processor times, the plan's largest process, and both times as text."""
     ping = measure("ansible", "all", "-m", "ping", "-i", inventory)[0]
     plan, memory, printed = measure("ansible-playbook", "playbooks/plan.yml", "-i", inventory)
-    has_work = any(word in printed for word in ("join as", "prepares it", "to change"))
+    has_work = any(word in printed for word in ("join as", "prepares it", ": change "))
     if ("already joined" not in printed, has_work) != (is_new, is_new):
         sys.exit(f"The plan is not that of a {'new' if is_new else 'built'} cluster:\n{printed}")
     return plan / ping, memory, f"{plan:.1f} s over {ping:.1f} s"

@@ -21,7 +21,7 @@ def label(node):
 
 def test_approved_plan_continues_after_a_kill_and_nothing_else_runs():
     plan = succeed(labelled("a", book="playbooks/plan.yml")).result
-    assert {"subject": "w1", "action": "change labels or taints"} in plan["steps"]
+    assert {"subject": "w1", "action": "add the label frame=a"} in plan["steps"]
     approved = ("-e", f"cluster_approved_plan={plan['digest']}")
     # As in a workflow of AWX, which passes the statistics of a job to the next one.
     other = labelled("b", "-e", json.dumps({"operation_result": plan}), book=f"{JOBS}/site.yml")

@@ -35,7 +35,7 @@ def test_run_that_has_lost_its_lease_restarts_nothing(tmp_path):
         run = playbook("-e", json.dumps({"cluster_configuration": settings}), book=str(book), searched=False)
     finally:
         host("cp1").check_output(f"rm -f {LEASE}")
-    assert {"subject": "cp1", "action": "change the control plane's settings"} in run.result["steps"]
+    assert any(step["subject"] == "cp1" and "restart the pods" in step["action"] for step in run.result["steps"])
     assert run.code != 0
     assert "This run has lost the lease" in run.output
     assert manifest.content_string == before

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import signal
 import subprocess
 from pathlib import Path
@@ -157,8 +158,8 @@ class Place:
 
     def plan(self, inventory):
         output = succeed(self.run("plan", inventory)).output
-        assert "Settings to change" not in output, output
-        assert "Labels and taints to change" not in output, output
+        assert ": change " not in output, output
+        assert not re.search("(add|remove) the (label|taint)", output), output
         return output
 
 

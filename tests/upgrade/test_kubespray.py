@@ -135,7 +135,7 @@ def expect_no_loss(writer):
 
 
 def test_takeover_survives_kills_while_a_client_writes_and_resolves_names(cluster):
-    assert "Settings to change" not in succeed(cluster.play("plan")).output
+    assert ": change " not in succeed(cluster.play("plan")).output
     for book in ("site", "take_over_etcd"):
         refused = cluster.play(book)
         assert (refused.code != 0, refused.changes) == (True, set())
@@ -206,7 +206,7 @@ def test_etcd_becomes_stacked_through_kills_and_keeps_its_members(cluster):
     assert succeed(cluster.play("take_over_etcd", *cluster.confirm)).changes == set()
     assert cluster.play("plan").code != 0
     cluster.set(without="cluster_etcd_")
-    assert "Settings to change" not in succeed(cluster.play("plan")).output
+    assert ": change " not in succeed(cluster.play("plan")).output
     succeed(cluster.play("site"))
 
 

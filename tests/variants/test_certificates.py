@@ -97,7 +97,7 @@ def test_interrupted_join_is_reset_and_repeated_with_the_received_certificates(i
     api().delete("/api/v1/nodes/cp2")
     node.check_output(f"mkdir -p {FOLDER} && cp -a /run/kept/ca.* /run/kept/apiserver.* {FOLDER} && rm -rf /run/kept")
     run = succeed(playbook("--diff", inventory=inventory))
-    assert re.search(r"cp2 +reset, then join as control plane", run.output)
+    assert re.search(r"Step for cp2: reset, then join as control plane", run.output)
     assert {path: digest for path, digest in digests("cp2").items() if path in SHARED} == before
     assert not node.file(RECEIVER_KEY).exists
     eventually(lambda: node_is_ready("cp2"), "cp2 is Ready again")

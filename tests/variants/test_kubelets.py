@@ -101,8 +101,8 @@ def test_swap_stays_if_the_kubelet_allows_it(cluster):
 
 def test_added_flags_and_patches_are_applied(cluster):
     run = succeed(cluster.run("site", **beside_the_lab(**ADDED)))
-    assert "kubelet --max-pods: none → 50 (w1)" in run.output
-    assert "patch etcd.yaml: none → applied (cp1)" in run.output
+    assert "Step for w1: change kubelet --max-pods: none → 50" in run.output
+    assert "Step for cp1: change patch etcd.yaml: none → applied" in run.output
     found = {name: kubelet(cluster, name) for name in cluster.nodes}
     assert {name: (one["maxPods"], one["containerLogMaxFiles"]) for name, one in found.items()} == {
         "cp1": (40, 7),

@@ -22,6 +22,7 @@ from .._kubernetes import (
     proxy_mode,
     published_endpoint,
     records,
+    users,
 )
 from .._kubernetes import client as kube_api
 from .._kubernetes import dns as cluster_dns
@@ -56,6 +57,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         - ``settings``: see ``cluster_settings``; empty without a version.
         - ``servers``: see ``published_servers``; empty without a version.
         - ``permits_proxies``: this host has a proxy, and the proxies may read the control planes.
+        - ``user_bindings``: see ``users.Bound``; empty without a version.
         - ``budgets``: see ``disruptions.blocked``; empty unless they were asked for.
     """
     try:
@@ -69,6 +71,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         settings = cluster_settings(api, version, kube_proxy) if version else {}
         servers = published_servers(api, kube_proxy=bool(kube_proxy)) if version else {}
         permits_proxies = bool(local_proxy.installed()) and bridge.is_applied(api, bridge.OF_PROXIES)
+        user_bindings = [binding.as_dict() for binding in users.bound(api)] if version else []
         blocked = disruptions.blocked(api) if budgets else {}
     except RequestFailed as error:
         # A new server forbids all requests until it is ready. The request for its readiness needs no permissions.
@@ -93,6 +96,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         "settings": {"cluster": configuration, **settings} if version else {},
         "servers": servers,
         "permits_proxies": permits_proxies,
+        "user_bindings": user_bindings,
         "budgets": blocked,
     }
 

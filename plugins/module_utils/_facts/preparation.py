@@ -49,6 +49,7 @@ _PATHS = (
     "/opt/kubeadm-ha/*",
     "/opt/cni/bin/*",
     "/etc/kubernetes/manifests/etcd.yaml",
+    "/etc/kubernetes/manifests/kube-vip.yaml",
     "/etc/kubernetes/pki/etcd/*",
 )
 _PROGRAMS = ("kubeadm", "kubelet", "kubectl", "crictl", "runc", "haproxy", *(runtime.command for runtime in _RUNTIMES))

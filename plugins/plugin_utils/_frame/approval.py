@@ -10,6 +10,7 @@ interruption, the goal is the same, but the steps differ. So the control planes 
 from __future__ import annotations
 
 import hashlib
+import itertools
 import json
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
@@ -18,6 +19,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, listed, some
 
 VARIABLE = "cluster_approved_plan"
+CONTROLLER = "controller"
 
 
 @dataclass(frozen=True, order=True)
@@ -25,16 +27,22 @@ class Change:
     """A part of a plan, without times, leaders and secrets.
 
     Attributes:
-        subject: a host, an etcd member, or ``CLUSTER``.
+        subject: the host that changes, ``CONTROLLER``, an object such as an etcd member, or ``CLUSTER``.
         action: what happens to it, in words for people.
         rebuilds: it creates or destroys the subject. No other approved step of the subject covers it.
-        is_routine: each run has it, so it is no sign that the cluster has changed.
+        is_routine: it is no sign that the cluster differs from the inventory, and no part of the digest.
+        covered_by: after an interruption, the approval for this other subject covers it.
     """
 
     subject: str
     action: str
     rebuilds: bool = False
     is_routine: bool = False
+    covered_by: str = ""
+
+    @property
+    def approved_subject(self) -> str:
+        return self.covered_by or self.subject
 
 
 def _short_hash(value: object) -> str:
@@ -45,7 +53,7 @@ def digest(goal: object, context: object, steps: Collection[Change]) -> str:
     """Return the digest of a plan. ``context`` has what the steps do not show, such as the cluster's ID."""
     # The goal depends on passwords. Guessing them from the digest is no faster than from a file of ansible-vault.
     goal_hash = hashlib.pbkdf2_hmac("sha256", json.dumps(goal, sort_keys=True).encode(), b"kubeadm.ha", 30_000).hex()
-    actions = sorted({(step.subject, step.action) for step in steps})
+    actions = sorted({(step.subject, step.action) for step in steps if not step.is_routine})
     return f"{goal_hash[:10]}-{_short_hash([goal_hash, context, actions])}"
 
 
@@ -62,18 +70,18 @@ def record(approved_digest: str, steps: Collection[Change]) -> dict[str, Any]:
     """Return what the control planes store until a run has finished the plan."""
     permissions = {_permission(CLUSTER, rebuilds=False)}
     for step in steps:
-        permissions.add(_permission(step.subject, rebuilds=False))
+        permissions.add(_permission(step.approved_subject, rebuilds=False))
         if step.rebuilds:
-            permissions.add(_permission(step.subject, rebuilds=True))
+            permissions.add(_permission(step.approved_subject, rebuilds=True))
     return {"digest": approved_digest, "covers": sorted(permissions)}
 
 
 def lines(steps: Collection[Change]) -> list[str]:
-    """Return the steps as a plan prints them above their digest."""
-    subjects: dict[str, list[str]] = {}
-    for step in steps:
-        subjects.setdefault(step.action.strip(), []).append(step.subject)
-    return [f"Step for {listed(names)}: {action}" for action, names in subjects.items()]
+    """Return the steps as a plan prints them above their digest. Equal steps that follow each other share a line."""
+    return [
+        f"Step for {listed([step.subject for step in same])}: {action}"
+        for action, same in itertools.groupby(steps, key=lambda step: step.action.strip())
+    ]
 
 
 def check(
@@ -101,5 +109,5 @@ def _not_permitted(steps: Collection[Change], permissions: Collection[str]) -> l
     return [
         step
         for step in steps
-        if not step.is_routine and _permission(step.subject, rebuilds=step.rebuilds) not in permissions
+        if not step.is_routine and _permission(step.approved_subject, rebuilds=step.rebuilds) not in permissions
     ]

@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, by_value
 
 from .approval import Change
 
@@ -26,13 +26,15 @@ class Step:
     """One piece of work, with its description and its condition.
 
     Attributes:
-        description: what happens, in words for people. A step without one only completes other steps.
+        description: what happens, in words for people. A step without one changes nothing that the
+            other steps do not name.
         hosts: the condition. The step is due on these hosts, and without any it is no part of the plan. A step that no
             play does on its own can name another subject here, such as ``CLUSTER``.
         group: the plan puts the hosts into this group, by which the step's play selects them.
         subject: the plan names this once, instead of each host.
         rebuilds: it creates or destroys its subject.
-        is_routine: each run has it, so it is no sign that the cluster has changed.
+        is_routine: see ``Change``.
+        covered_by: see ``Change``.
     """
 
     description: str
@@ -41,6 +43,7 @@ class Step:
     subject: str = ""
     rebuilds: bool = False
     is_routine: bool = False
+    covered_by: str = ""
 
     @property
     def changes(self) -> list[Change]:
@@ -48,7 +51,14 @@ class Step:
         if not self.description or not self.hosts:
             return []
         subjects = [self.subject] if self.subject else self.hosts
-        return [Change(subject, self.description, self.rebuilds, self.is_routine) for subject in subjects]
+        return [
+            Change(subject, self.description, self.rebuilds, self.is_routine, self.covered_by) for subject in subjects
+        ]
+
+
+def each(descriptions: Mapping[str, str], group: str = "", *, covered_by: str = "") -> list[Step]:
+    """Return the steps for work that has its own description on each host. Hosts with the same one share a step."""
+    return [Step(text, hosts, group, covered_by=covered_by) for text, hosts in by_value(descriptions).items()]
 
 
 @dataclass(frozen=True)
@@ -56,14 +66,15 @@ class Plan:
     """All that an operation has decided.
 
     Attributes:
-        steps: the work of the run.
-        text: what the run prints.
+        steps: the work of the run, in the order in which it happens.
+        text: what the run prints above the steps: the state, reasons and warnings. It repeats no step.
         refusals: why the run must not begin.
         heading: the line above the refusals.
         failure: ends the run like a refusal. It is a whole message, such as one that quotes the modules.
         left: errors with which the run goes on, and fails at its end.
         values: what the plays read from the registered result.
         digests: of charts and manifests. The approval covers their content, which no step shows.
+        continues: it is the second plan of a run, whose steps complete those of the first.
     """
 
     steps: Sequence[Step] = ()
@@ -74,6 +85,7 @@ class Plan:
     digests: Sequence[str | None] | None = None
     failure: str = ""
     left: Collection[Problem] | None = None
+    continues: bool = False
 
     @property
     def changes(self) -> list[Change]:

@@ -20,6 +20,7 @@ from .._input.runtimes import Runtime
 _OF_API = (
     *("nodes", "labels", "subnets", "network", "dns", "versions", "settings", "budgets", "servers"),
     "permits_proxies",
+    "user_bindings",
 )
 
 
@@ -165,6 +166,7 @@ class Observation:
         self_hosted: see ``self_hosted.found``.
         servers: see ``cluster_facts.published_servers``.
         permits_proxies: see ``cluster_facts.api_state``.
+        user_bindings: see there.
         security: see there.
         backup: see ``installed.observe``.
         releases: those of Helm; see ``releases.observe``. Empty if they were not asked for.
@@ -231,6 +233,7 @@ class Observation:
     self_hosted: bool = False
     servers: Mapping[str, str] = field(default_factory=dict)
     permits_proxies: bool = False
+    user_bindings: tuple[Mapping[str, Any], ...] = ()
     security: Security = field(default_factory=Security)
     releases: Mapping[str, Any] = field(default_factory=dict)
     certificate_timer: Mapping[str, Any] = field(default_factory=dict)

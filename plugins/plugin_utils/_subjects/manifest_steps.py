@@ -108,10 +108,6 @@ def unreadable_record(cluster: Observation) -> Iterator[Problem]:
         yield Problem(CLUSTER, subject, f"an error ({error})", "the record of earlier runs", action, "ManifestFailed")
 
 
-def lines(steps: Sequence[Step], handed_over: Sequence[str]) -> Iterator[str]:
-    if steps:
-        yield "Manifests:"
-        width = max(len(step.name) for step in steps)
-        yield from (f"  {step.name:<{width}}  {step.action:<7}  {step.reason}" for step in steps)
+def lines(handed_over: Sequence[str]) -> Iterator[str]:
     if handed_over:
         yield f"Not applied again, because of once: {', '.join(handed_over)}"

@@ -48,6 +48,7 @@ from ..._subjects.hosts import open_firewalls
 from ..._subjects.network import endpoint as endpoint_checks
 from ..._subjects.network import node_proxies, proxy_move, virtual_ip_placement
 from ..._subjects.network.endpoint_move import Move
+from .access import Access
 from .profile_work import ProfileWork
 
 Observations = Mapping[str, Observation | None]
@@ -98,6 +99,20 @@ class Step:
     changes_address: bool = False
     prepared: bool = False
 
+    @property
+    def meaning(self) -> str:
+        return _MEANING[self.action].format(role=self.role)
+
+    @property
+    def state(self) -> str:
+        """What the host is before the run."""
+        if self.action == BALANCE:
+            return "already configured" if self.prepared else self.role
+        if self.action == phases.NOTHING:
+            return self.meaning
+        is_unfinished = self.action in (phases.RESUME, phases.REJOIN, phases.FINISH)
+        return f"{'unfinished' if is_unfinished else 'new'} {self.role}"
+
     def __str__(self) -> str:
         if self.action == BALANCE and self.prepared:
             return "already configured"
@@ -106,9 +121,7 @@ class Step:
             _CORRECT_ADDRESS: self.changes_address,
             _MEANING[BALANCE]: self.balances and not self.prepared,
         }
-        return ", ".join(
-            [_MEANING[self.action].format(role=self.role), *(text for text, is_set in more.items() if is_set)]
-        )
+        return ", ".join([self.meaning, *(text for text, is_set in more.items() if is_set)])
 
 
 @dataclass
@@ -130,8 +143,6 @@ class Plan:
         applies_network: the run applies the objects of the pod network. Only the API server can compare manifests.
         has_network_objects: the pod network has objects that no chart installs.
         backup_lines: the lines of the printed plan on backups.
-        backup_changes: what the run does with the timer for backups, by host on which it changes.
-        renewal_changes: the same for the timer for certificates.
         spreads_dns: pods of cluster DNS share a node, and other nodes can run them now or after this run.
         given: what the preparing roles get from this plan.
         taken_over: nodes that the collection did not create, and that no run has prepared yet.
@@ -148,7 +159,7 @@ class Plan:
         labels: the labels and taints of existing nodes that change, by host.
         firewalls: what the run opens, by host whose firewall has to change.
         security: the return value with this name.
-        security_lines: what changes for the security profile, besides settings.
+        security_lines: the lines of the printed plan on the security profile.
         charts: the return value with this name.
         coredns: the lines for the settings of CoreDNS that change.
         manifests: the return value with this name.
@@ -158,6 +169,7 @@ class Plan:
         proxies: the decision on the nodes' own proxies.
         profile: the work for the security profile and the files of the control plane.
         supply: by host, ``images`` if it gets some of the bundle, and ``old_images`` if it keeps others.
+        access: the steps for kubeconfigs and the roles of users.
         work: the steps that follow from all this; see ``steps.py``.
     """
 
@@ -175,8 +187,6 @@ class Plan:
     applies_network: bool = True
     has_network_objects: bool = False
     backup_lines: list[str] = field(default_factory=list)
-    backup_changes: dict[str, str] = field(default_factory=dict)
-    renewal_changes: dict[str, str] = field(default_factory=dict)
     spreads_dns: bool = False
     given: list[str] = field(default_factory=list)
     taken_over: list[str] = field(default_factory=list)
@@ -204,6 +214,7 @@ class Plan:
     proxies: node_proxies.Decision = field(default_factory=node_proxies.Decision)
     profile: ProfileWork = field(default_factory=ProfileWork)
     supply: dict[str, list[str]] = field(default_factory=dict)
+    access: Access = field(default_factory=Access)
     work: list[frame.Step] = field(default_factory=list)
 
     @property
@@ -296,6 +307,15 @@ def joining(plan: Plan) -> set[str]:
     return {host for host, step in plan.steps.items() if step.action in (phases.JOIN, phases.REJOIN, phases.FINISH)}
 
 
+def initialising(plan: Plan) -> list[str]:
+    return [host for host, step in plan.steps.items() if step.action in (phases.INITIALISE, phases.RESUME)]
+
+
+def hosts_of(plan: Plan, *roles: str) -> list[str]:
+    """The hosts of the run that have one of these roles, sorted."""
+    return sorted(host for host, step in plan.steps.items() if step.role in roles)
+
+
 def is_new(step: Step, look: Observation) -> bool:
     """Whether a host becomes a node or an etcd host, and has not begun to."""
     if look.is_reused:
@@ -343,8 +363,7 @@ def _pass_over_prepared(plan: Plan, wanted: Wanted, seen: Mapping[str, Observati
 
 def _add_etcd_hosts(plan: Plan, wanted: Wanted, seen: Mapping[str, Observation | None]) -> None:
     """Add the decision on etcd hosts, and the host that signs certificates for them and for the first control plane."""
-    initialising = {host for host, step in plan.steps.items() if step.action in (phases.INITIALISE, phases.RESUME)}
-    etcd_hosts.certify(plan.etcd, wanted, seen, initialising)
+    etcd_hosts.certify(plan.etcd, wanted, seen, set(initialising(plan)))
     for host, (action, reason) in plan.etcd.actions.items():
         look = seen[host]
         if look:

@@ -52,8 +52,9 @@ def add_steps(
     content.add((finding for step in steps for finding in dns_cache.conflicts(step, wanted, cluster)), wanted)
 
     steps = [preset_conflicts.beside_others(step, cluster, rendered) for step in steps]
-    content.charts = [{**step.as_dict(), "is_new_cluster": not cluster.api_answers} for step in steps]
-    content.lines += chart_steps.lines(steps)
+    content.charts = [
+        {**step.as_dict(), "reason": step.reason, "is_new_cluster": not cluster.api_answers} for step in steps
+    ]
     return False
 
 

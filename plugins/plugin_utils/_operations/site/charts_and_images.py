@@ -40,7 +40,7 @@ def add_to_site(
 ) -> None:
     """Complete the result of ``site.make`` with which a restore prepares the hosts."""
     site.add_content(plan, of_site(inventory, wanted, observations, plan, repairs=repairs))
-    plan.work += [step for host in plan.groups if (step := steps.import_of_images(plan, host)).hosts]
+    plan.work.append(steps.import_of_images(plan))
 
 
 def of_site(

@@ -178,16 +178,14 @@ def has_its_folder(source: Observation) -> bool:
     return f"\ncertificatesDir: {constants.KUBESPRAY_CERTIFICATES}\n" in source.settings.get("cluster", "")
 
 
-def lines(hosts: Sequence[str], unused: Sequence[str], cluster_id: str) -> list[str]:
-    """Return the lines of the printed plan for the pending nodes, and for those with an unused proxy."""
-    last = [f"At its end, the run stops kubespray's proxy on {some(unused)}"] if unused else []
+def lines(hosts: Sequence[str], cluster_id: str) -> list[str]:
+    """Return the lines of the printed plan for the pending nodes."""
     if not hosts:
-        return last
+        return []
     return [
         f"This run moves kubelets from kubespray's files to kubeadm's, one at a time: {some(hosts)}",
         "  Their settings and containers stay. kubespray's timer for certificates stops.",
         f"  site.yml needs -e take_over_confirm={cluster_id}. Afterwards, do not run kubespray on this cluster.",
-        *last,
     ]
 
 

@@ -41,7 +41,7 @@ def add_steps(content: ContentPlan, inventory: Inventory, wanted: Wanted, cluste
         changing = [step.name for step in steps if step.action != manifest_steps.COMPARE]
         content.warnings += chart_steps.postponed("manifests", changing, needed_hosts)
         return bool(changing)
-    content.lines += manifest_steps.lines(steps, handed_over)
+    content.lines += manifest_steps.lines(handed_over)
 
     # A chart that has left the inventory stays in the record.
     recorded_charts = set(cluster.manifests.get("charts", ()))

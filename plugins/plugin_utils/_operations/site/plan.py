@@ -10,18 +10,22 @@ comes through the ``Request``, whose functions can read files and ask servers fo
 from __future__ import annotations
 
 import datetime
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ENCRYPTION_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 
+from ..._frame.approval import Change
 from ..._frame.plan import UNCHANGED, Plan
 from ..._input.wanted import Wanted
 from ..._state import in_force
+from ..._state.observation import Observation
 from ..._subjects.hosts import runtime_support, selinux
 from . import build, default_enforcer, kubespray, mode, site, steps
+from .access import Access
+from .charts_and_images import cluster_state
 from .content_plan import ContentPlan
 
 RESTORED = "The data is restored, and one control plane runs. Correct this, and run the same command again."
@@ -31,7 +35,7 @@ RESTORED = "The data is restored, and one control plane runs. Correct this, and 
 class Request:
     """All that the plan depends on. ``request.py`` reads it.
 
-    The three functions read what only some plans need, and what can take long.
+    The functions read what only some plans need, and what can take long.
 
     Attributes:
         mode: one of ``mode.ALL``.
@@ -51,6 +55,8 @@ class Request:
         read_selinux: returns what the inventory says about SELinux on a host.
         with_enforcer: see ``default_enforcer.for_site``, which reads the bundle.
         read_content: see ``charts_and_images.of_site``, which reads charts, manifests and the bundle.
+        read_access: see ``access.read``, which reads the kubeconfigs.
+        announced: the steps that an earlier plan of this run has printed.
     """
 
     mode: str
@@ -70,6 +76,8 @@ class Request:
     read_selinux: Callable[[str], str | None]
     with_enforcer: Callable[[Wanted, build.Observations], Wanted]
     read_content: Callable[..., ContentPlan]
+    read_access: Callable[[Wanted, Observation], Access]
+    announced: Collection[Change] = ()
 
 
 def plan(request: Request) -> Plan:
@@ -87,6 +95,11 @@ def plan(request: Request) -> Plan:
         takes_over=is_build,
     )
     site.add_content(decided, _content(request, wanted, decided))
+    if not decided.refusals:
+        decided.access = request.read_access(wanted, cluster_state(observations, decided.api_host))
+        decided.refusals += decided.access.refusals if is_build else []  # they must not stop a repair halfway
+    if request.mode == mode.REPAIR:
+        _leave_out_unannounced_encryption(decided, request.announced)
     decided.work = steps.of(wanted, observations, decided)
     decided.security_lines += _selinux_lines(request, decided)
     if is_build:
@@ -103,7 +116,7 @@ def plan(request: Request) -> Plan:
     values = site.result(wanted, observations, decided, request.mode)
     values |= {"network": _network(request, wanted), "planned_files": _planned_files(request, decided)}
     digests = [content["digest"] for content in (*decided.charts, *decided.manifests.get("steps", ()))]
-    return Plan(decided.work, text, values=values, digests=digests)
+    return Plan(decided.work, text, values=values, digests=digests, continues=not is_build)
 
 
 def _wanted_in_this_mode(request: Request) -> Wanted:
@@ -137,6 +150,17 @@ def _content(request: Request, wanted: Wanted, decided: build.Plan) -> ContentPl
     return replace(content, warnings=[*postponed, *content.warnings])
 
 
+def _leave_out_unannounced_encryption(decided: build.Plan, announced: Collection[Change]) -> None:
+    """Keep a repair from changing keys and Secrets that its first plan has found in order.
+
+    An API server that restarts during the repair looks like one that has not read its keys.
+    """
+    profile = decided.profile
+    if profile.key_change not in {step.action for step in announced}:
+        profile.encryption_keys, profile.rewriters = set(), set()
+        profile.with_cryptography = profile.cryptography
+
+
 def _selinux_lines(request: Request, decided: build.Plan) -> list[str]:
     """Return the line on SELinux, for the nodes and etcd hosts that the run prepares."""
     prepared = (host for step in decided.work if step.group == steps.PREPARE for host in step.hosts)
@@ -150,6 +174,7 @@ def _leave_out_what_the_restore_has_done(decided: build.Plan) -> None:
         host: replace(kubeadm, prepared=True, reason=kubeadm.reason.split(";")[0])
         for host, kubeadm in decided.steps.items()
     }
+    decided.work = [replace(step, description="") if step.group == steps.PREPARE else step for step in decided.work]
     # Its pods have only just started. The run verifies cluster DNS at its end.
     decided.warnings = [warning for warning in decided.warnings if warning.subject != "cluster DNS"]
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
@@ -20,6 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._node.static_pods impor
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files
 
+from ..._frame.plan import Step
 from ..._input import profile_input
 from ..._input.profile_parts import (
     BENCHMARK,
@@ -32,6 +33,7 @@ from ..._input.profile_parts import (
 )
 from ..._state import in_force
 from ..._state.findings import FAIL, each
+from ..._state.observation import Observation
 from ..._subjects.control_plane import audit_policy, key_rotation, settings
 from ..._subjects.hosts import machine_checks
 from . import build
@@ -104,7 +106,9 @@ def decide(effective: Effective, plan: build.Plan) -> ProfileWork:
 def _plan_hosts(steps: ProfileWork, effective: Effective, plan: build.Plan) -> None:
     """Decide the parts of each host, and whether it gets them early in the run, at its end, or both."""
     wanted, on = effective.wanted, effective.wanted.profile.on.keys() - {ENCRYPTION}
-    early, late, turned_on = set[str](), set[str](), set[str]()
+    early, late = set[str](), set[str]()
+    first_changes: dict[str, list[str]] = {}
+    last_changes: dict[str, list[str]] = {}
     is_complete = not effective.absent()
     for host, step in plan.steps.items():
         observation = effective.seen[host]
@@ -124,14 +128,24 @@ def _plan_hosts(steps: ProfileWork, effective: Effective, plan: build.Plan) -> N
             early.add(host)
         if during and (differs or is_new or after != during):
             late.add(host)
-        turned_on |= wanted_parts - present_parts
-        for subject, (old_value, new_value) in observation.security.faults.items():
-            steps.lines.append(f"  {host}: {subject}: {old_value} → {new_value}")
+        for description in _turned_on(observation, during - present_parts, is_new=is_new):
+            (first_changes if is_early else last_changes).setdefault(description, []).append(host)
+        if host in late:
+            turned_off = ", ".join(sorted(during - after))
+            description = f"turn off: {turned_off}" if turned_off else "protect files, and check the security profile"
+            last_changes.setdefault(description, []).append(host)
     steps.early, steps.late = early, late
-    if is_complete and effective.former:
-        steps.lines.insert(0, f"  turn off: {', '.join(sorted(effective.former))}")
-    if turned_on:
-        steps.lines.insert(0, f"  turn on: {', '.join(sorted(turned_on))}")
+    for group, changes in (("plan_security", first_changes), ("plan_security_end", last_changes)):
+        steps.changes += [Step(description, sorted(hosts), group) for description, hosts in changes.items()]
+
+
+def _turned_on(observation: Observation, parts: Collection[str], *, is_new: bool) -> Iterator[str]:
+    """Describe the parts that a host gets, and the faults that the run corrects there."""
+    if parts:
+        names = ", ".join(sorted(parts))
+        yield f"give the new host the cluster's security profile: {names}" if is_new else f"turn on: {names}"
+    for subject, (old_value, new_value) in observation.security.faults.items():
+        yield f"change {subject}: {old_value} → {new_value}"
 
 
 def _plan_encryption(steps: ProfileWork, effective: Effective, hosts: set[str], *, is_new: bool) -> None:
@@ -146,12 +160,13 @@ def _plan_encryption(steps: ProfileWork, effective: Effective, hosts: set[str], 
         keyring.configuration is None and not keyring.labels for keyring in keyrings.values()
     )
     if has_no_keys_yet:
-        steps.lines.append(f"  encrypt Secrets with {wanted_provider}")
+        steps.key_change = f"create the key to encrypt Secrets with {wanted_provider}"
     elif not effective.absent(only_control_planes=True):
         steps.rewriters = {*effective.nodes} & effective.wanted.control_plane & effective.wanted.scope
-        steps.lines.append(f"  {ENCRYPTION}: give all API servers one key, and write the Secrets again with it")
+        steps.key_change = "give the API server the cluster's encryption key, and restart it where it has other keys"
     else:
-        steps.lines.append(f"  {ENCRYPTION}: copy missing keys. A run with all control planes does the rest.")
+        steps.key_change = "copy missing encryption keys"
+        steps.lines.append(f"  {ENCRYPTION}: only a run with all control planes writes the Secrets again.")
 
 
 def _missing_encryption(effective: Effective) -> list[str]:
@@ -178,9 +193,6 @@ def _plan_kubelet_names(steps: ProfileWork, effective: Effective, plan: build.Pl
             certified = (observation.node_name, *addresses, *effective.wanted.profile.names.get(host, ()))
             names[observation.node_name] = " ".join(dict.fromkeys(filter(None, certified)))
     if names != present:
-        changed = sorted(name for name in names if names[name] != present.get(name))
-        if changed:
-            steps.lines.append(f"  record the names in the certificates of the kubelets {some(changed)}")
         metadata = {"name": posixpath.basename(constants.KUBELET_NAMES), "namespace": "kube-system"}
         steps.objects = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": names}]
 

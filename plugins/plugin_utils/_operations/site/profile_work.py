@@ -8,6 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..._frame.plan import Step
+
 
 @dataclass
 class ProfileWork:
@@ -26,7 +28,9 @@ class ProfileWork:
         with_cryptography: those, and the ones that get this package for copying their keys.
         parts: by host, the parts that it has during the run and at its end.
         objects: the ConfigMap with the names of the kubelets, if it changes.
-        lines: for the printed plan.
+        changes: the steps for the parts of each host.
+        key_change: what happens to the keys on the hosts in ``encryption_keys``.
+        lines: the gaps that stay, for the printed plan.
     """
 
     files: set[str] = field(default_factory=set)
@@ -41,4 +45,6 @@ class ProfileWork:
     with_cryptography: set[str] = field(default_factory=set)
     parts: dict[str, dict[str, list[str]]] = field(default_factory=dict)
     objects: list[dict[str, Any]] = field(default_factory=list)
+    changes: list[Step] = field(default_factory=list)
+    key_change: str = ""
     lines: list[str] = field(default_factory=list)

@@ -5,6 +5,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER
+
+from ..._frame.plan import Step, each
 from ..._input.wanted import Wanted
 from ..._state.observation import Observation
 from . import build
@@ -28,3 +33,13 @@ def is_visited(wanted: Wanted, step: build.Step, observation: Observation | None
         return False
     # A new release of the collection prepares the host again, and brings the timer its new program.
     return not step.prepared or bool(change(wanted, observation))
+
+
+def steps(wanted: Wanted, visited: Mapping[str, tuple[build.Step, Observation | None]]) -> list[Step]:
+    """Return the steps for the hosts that the run visits."""
+    changes = {host: change(wanted, observation) for host, (_kubeadm, observation) in visited.items()}
+    unchanged = sorted(host for host, description in changes.items() if not description)
+    return [
+        *each({host: description for host, description in changes.items() if description}, "plan_renewal"),
+        Step("update the timer for certificates where it differs", unchanged, "plan_renewal", covered_by=CLUSTER),
+    ]

@@ -14,13 +14,13 @@ from typing import Any
 
 from ansible.parsing.dataloader import DataLoader
 
-from ..._frame import action
+from ..._frame import action, noted_steps
 from ..._input import hooks, pod_network
 from ..._input.inventory import Inventory
 from ..._input.wanted import Wanted
 from ..._subjects.bundle import manifests
 from ..._subjects.control_plane import certificates
-from . import charts_and_images, default_enforcer, mode
+from . import access, charts_and_images, default_enforcer, mode
 from .plan import Request
 
 
@@ -64,6 +64,8 @@ def read(
         read_selinux=functools.partial(_selinux, inventory),
         with_enforcer=functools.partial(default_enforcer.for_site, inventory),
         read_content=functools.partial(charts_and_images.of_site, inventory),
+        read_access=functools.partial(access.read, inventory),
+        announced=noted_steps.read(),
     )
 
 

@@ -13,18 +13,15 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
     CLUSTER,
     Problem,
-    by_value,
     grouped,
     listed,
     report,
-    some,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD
 
-from ..._frame import rolling
 from ..._input import pod_network, variables, virtual_ip
 from ..._input.wanted import Wanted
 from ..._state import conflicts, node_registration, preparation
@@ -38,13 +35,11 @@ from . import (
     backups,
     build,
     checks,
-    etcd_protection,
     kubelet_steps,
     kubespray,
     mode,
     own_settings,
     profile_steps,
-    renewals,
     steps,
 )
 from .content_plan import ContentPlan
@@ -167,12 +162,6 @@ def _plan_profile_and_timers(run: checks.Run) -> None:
         "provider": profile_steps.provider(wanted.profile),
     }
     plan.security_lines = profile.lines
-    for host, step in plan.steps.items():
-        observation = run.seen[host]
-        if backups.is_visited(wanted, step, observation) and (change := backups.change(wanted, observation)):
-            plan.backup_changes[host] = change
-        if renewals.is_visited(wanted, step, observation) and (change := renewals.change(wanted, observation)):
-            plan.renewal_changes[host] = change
     plan.backup_lines = backups.lines(wanted, plan, run.seen)
 
 
@@ -258,7 +247,7 @@ def _node_labels(wanted: Wanted, plan: build.Plan) -> dict[str, dict[str, Any]]:
 
 
 def text(wanted: Wanted, plan: build.Plan) -> str:
-    """Return the printed plan: a line for each host, warnings, and changes. With errors, it has only the warnings."""
+    """Return the printed plan: the state of each host, notes and warnings. With errors, it has only the warnings."""
     kind = "external" if wanted.external_etcd else "stacked"
     cluster = f", cluster {pki.cluster_id(plan.ca)}" if plan.ca else ""
     version = versions.described(wanted.version)
@@ -268,8 +257,6 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
     lines += preset_conflicts.network_lines(wanted, plan.network)
     if wanted.local_proxy:
         lines.append(f"A proxy on each node. Other clients use {wanted.external_endpoint or 'one control plane'}")
-    if behind := sorted(host for host in plan.proxies.hosts if plan.steps[host].prepared):
-        lines.append(f"  The run adds control planes to the proxies of {some(behind)}")
     if wanted.pods and not plan.ca:
         pods, services = (", ".join(map(str, networks)) for networks in (wanted.pods, wanted.services))
         lines.append(f"Subnets {pods} for pods and {services} for services, which cannot change later")
@@ -280,22 +267,18 @@ def text(wanted: Wanted, plan: build.Plan) -> str:
             "  containerd keeps its data, its snapshotter and its mirrors.",
             "  It changes nothing else on these nodes, in Kubernetes and in etcd, except what this plan lists.",
         ]
-    lines += kubespray.lines(plan.of_kubespray, plan.unused_proxies, pki.cluster_id(plan.ca))
-    lines += rolling.uncordon_lines(plan.cordoned)
-    rows = grouped({host: (str(step), step.reason) for host, step in sorted(plan.steps.items())})
+    lines += kubespray.lines(plan.of_kubespray, pki.cluster_id(plan.ca))
+    rows = grouped({host: (step.state, step.reason) for host, step in sorted(plan.steps.items())})
     host_width = max((len(hosts) for hosts, _row in rows), default=0)
-    step_width = max((len(str(step)) for step in plan.steps.values()), default=0)
+    step_width = max((len(step.state) for step in plan.steps.values()), default=0)
     lines += [f"  {hosts:<{host_width}}  {step:<{step_width}}  {reason}" for hosts, (step, reason) in rows]
-    lines += open_firewalls.lines(plan.firewalls) + etcd_protection.lines(plan.work)
     if plan.security_lines:
         lines += ["Security:", *plan.security_lines]
     lines += plan.backup_lines
-    lines += [f"Renewal: {change} ({some(hosts)})" for change, hosts in by_value(plan.renewal_changes).items()]
-    lines += plan.supply_lines + plan.coredns + plan.move.lines(wanted.endpoint) + plan.proxy_mode.lines()
+    lines += plan.supply_lines + plan.proxy_mode.lines()
     lines += plan.kubelets.lines()
     lines += own_settings.lines(plan, wanted.details.removed_settings)
-    changes = filter(None, [plan.settings.text(), labels.text(plan.labels)])
-    return "\n".join([*lines, *report(plan.warnings), *changes])
+    return "\n".join([*lines, *report(plan.warnings)])
 
 
 def result(

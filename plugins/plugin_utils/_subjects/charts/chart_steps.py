@@ -98,19 +98,6 @@ def _upgrade_reason(release: Release, revision: Revision) -> str:
     return "another program has changed it"
 
 
-def lines(steps: Sequence[Step]) -> list[str]:
-    """Return the lines for the printed plan."""
-    if not steps:
-        return []
-    rows = []
-    for step in steps:
-        version = "" if step.action == UNINSTALL else step.release.version
-        rows.append((step.release.key, f"{step.action} {version}".strip(), step.reason))
-    key_width = max(len(key) for key, _change, _reason in rows)
-    change_width = max(len(change) for _key, change, _reason in rows)
-    return ["Charts:", *(f"  {key:<{key_width}}  {change:<{change_width}}  {reason}" for key, change, reason in rows)]
-
-
 def errors(steps: Sequence[Step], source: Observation) -> Iterator[Problem]:
     if error := source.releases.get("error"):
         action = "Run health.yml. Helm keeps its releases in Secrets."

@@ -9,7 +9,6 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 
 
@@ -28,12 +27,20 @@ def decide(wanted: Mapping[str, Mapping[str, Any]], found: str) -> dict[str, nod
     }
 
 
-def text(changes: Mapping[str, node_labels.Change]) -> str:
-    """The lines of the printed plan: each difference with its hosts. Empty without differences."""
+def of_new_nodes(wanted: Mapping[str, Mapping[str, Any]]) -> dict[str, node_labels.Change]:
+    """The changes by host, for nodes that will have only what kubeadm gives them."""
+    nodes = {host: node_labels.Wanted(host, **attributes) for host, attributes in wanted.items()}
+    changes = {host: node_labels.decide(node_labels.expected_node(node), node) for host, node in nodes.items()}
+    return {host: change for host, change in changes.items() if change}
+
+
+def differences(changes: Mapping[str, node_labels.Change]) -> dict[str, list[str]]:
+    """Each difference in words, with its hosts."""
     hosts: dict[str, list[str]] = {}
     for host, change in sorted(changes.items()):
         before, after = set(change.before.splitlines()), set(change.after.splitlines())
-        for line in sorted(before ^ after):
-            hosts.setdefault(f"{'add' if line in after else 'remove'} {line}", []).append(host)
-    lines = [f"{difference} ({some(names)})" for difference, names in hosts.items()]
-    return "\n  ".join(["Labels and taints to change:", *lines]) if lines else ""
+        descriptions = [f"remove the {line}" for line in sorted(before - after)]
+        descriptions += [f"add the {line}" for line in sorted(after - before)]
+        for description in descriptions or ["record which labels and taints come from the inventory"]:
+            hosts.setdefault(description, []).append(host)
+    return hosts

@@ -10,7 +10,6 @@ from dataclasses import asdict
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import grouped
 from ansible_collections.kubeadm.ha.plugins.module_utils._facts.machine import FIREWALLS
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall.firewall import POD_INTERFACE, POD_TRAFFIC, VRRP
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall.request import Request
@@ -138,12 +137,9 @@ def not_waiting(
     }
 
 
-def lines(requests: Mapping[str, Request]) -> list[str]:
-    """Return the lines for the printed plan."""
-    opened_by_host = {}
-    for host, request in requests.items():
-        protocols = [f"protocol {number}" for number in request.protocols]
-        if request.vrrp_peers:
-            protocols.append(VRRP)
-        opened_by_host[host] = ", ".join(dict.fromkeys([*request.all_ports, *protocols, *request.subnets]))
-    return [f"  Firewall of {hosts}: the run opens {opened}" for hosts, opened in grouped(opened_by_host)]
+def opened(request: Request) -> str:
+    """Return what the firewall of a host lets in, for the plan."""
+    protocols = [f"protocol {number}" for number in request.protocols]
+    if request.vrrp_peers:
+        protocols.append(VRRP)
+    return ", ".join(dict.fromkeys([*request.all_ports, *protocols, *request.subnets]))

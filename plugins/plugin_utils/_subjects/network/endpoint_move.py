@@ -55,21 +55,6 @@ class Move:
         """Return the ports and addresses that a load balancer still serves until the move ends."""
         return self.former.get(host, {}) if self.runs else {}
 
-    def lines(self, endpoint: str) -> list[str]:
-        if not self.runs:
-            return []
-        steps = {
-            "certificates of API servers": self.uncertified,
-            "kubeconfigs and kubelets": sorted(self.nodes),
-            "ConfigMaps, and the pods of kube-proxy if it is among them": [*self.config_maps],
-            "the end of the former port or virtual IP": sorted(self.former),
-            "the removal of the proxy": self.proxies,
-        }
-        return [
-            f"Endpoint to change, one host at a time: {some(self.servers) or _NONE} → {endpoint}",
-            *(f"  {step}: {some(places)}" for step, places in steps.items() if places),
-        ]
-
 
 def decide(
     wanted: Wanted, observations: Mapping[str, Observation | None], joined: Iterable[str], source: Observation

@@ -44,8 +44,8 @@ class Move:
     def lines(self) -> list[str]:
         if not self.hosts and not self.configuration:
             return []
-        title = f"kube-proxy gets the mode {self.mode}, one node at a time: {some(self.hosts) or 'none is Ready'}"
-        return [title, *(f"  {note}" for note in self.notes)]
+        notes = [*self.notes, *([] if self.hosts else ["No node is Ready, so none changes in this run."])]
+        return [f"The mode {self.mode} of kube-proxy:", *(f"  {note}" for note in notes)] if notes else []
 
     def warnings(self) -> Iterator[Problem]:
         if self.hosts and not self.configuration:

@@ -17,6 +17,7 @@ from cryptography.x509.oid import NameOID
 from ansible_collections.kubeadm.ha.plugins.action import kubeconfigs
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509 as identity
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import kubeconfig_files
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.certificates import Identity, authority
 
 SERVER = "https://192.0.2.10:6443"
@@ -53,7 +54,7 @@ def path(tmp_path: Path) -> Path:
 
 
 def reason_to_renew(path: Path, ca_hash: str | None, renew_days: int = 30, **owner: Any) -> str | None:
-    return kubeconfigs._reason_to_renew(replace(ADMIN, path=str(path), **owner), SERVER, ca_hash, renew_days)
+    return kubeconfig_files.reason_to_renew(replace(ADMIN, path=str(path), **owner), SERVER, ca_hash, renew_days)
 
 
 def test_valid_kubeconfig_is_not_renewed(path: Path, ca: Identity) -> None:
@@ -149,7 +150,7 @@ def test_missing_cryptography_is_an_error_on_the_controller() -> None:
 
 def test_administrator_and_each_user_have_a_file() -> None:
     users = [{"name": "jane", "groups": ["dev"], "days": 7}, {"name": "joe", "path": "/home/joe/config"}]
-    assert kubeconfigs._owners({"path": "/k/config", "user": "root", "users": users}) == [
+    assert kubeconfig_files.owners({"path": "/k/config", "user": "root", "users": users}) == [
         kubeconfigs.Owner("root", "/k/config", ("kubeadm:cluster-admins",)),
         kubeconfigs.Owner("jane", "/k/jane.kubeconfig", ("dev",), 7),
         kubeconfigs.Owner("joe", "/home/joe/config"),

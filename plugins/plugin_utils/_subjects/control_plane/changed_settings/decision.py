@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, by_value, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import Difference
 
 from .yaml_text import Document
@@ -22,6 +22,7 @@ class Decision:
 
     Attributes:
         differences: each with the hosts and ConfigMaps that have it.
+        of_kubelets: those differences that kubelets have.
         cluster: the new ClusterConfiguration, for the control planes.
         control_planes: hosts whose control plane pods or certificates change.
         members: hosts whose stacked etcd member changes.
@@ -35,6 +36,7 @@ class Decision:
     """
 
     differences: dict[Difference, list[str]] = field(default_factory=dict)
+    of_kubelets: set[Difference] = field(default_factory=set)
     cluster: Document = field(default_factory=dict)
     control_planes: list[str] = field(default_factory=list)
     members: list[str] = field(default_factory=list)
@@ -61,11 +63,3 @@ class Decision:
             f"{change.setting}: {change.found} → {change.wanted} ({some(places)})"
             for change, places in self.differences.items()
         ]
-
-    def text(self) -> str:
-        """Return the lines of the printed plan, or an empty text."""
-        lines = self.lines()
-        parts = ["\n  ".join(["Settings to change, one host at a time:", *lines])] if lines else []
-        for names, hosts in by_value({host: ", ".join(names) for host, names in self.recorded.items()}).items():
-            parts.append(f"Settings of kubelets that stay, and that upgrades then keep: {names} ({some(hosts)})")
-        return "\n".join(parts)

@@ -115,6 +115,7 @@ def _decide_kubelet(decision: Decision, kubelet: _Kubelet) -> None:
         differences.append(Difference("kubelet", "started before its configuration changed", "a restart"))
     if differences:
         decision.add(host, differences)
+        decision.of_kubelets.update(differences)
         decision.kubelets[host] = dump(wanted) if changed_fields else kubelet.text
 
 

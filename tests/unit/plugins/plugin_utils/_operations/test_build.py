@@ -244,6 +244,7 @@ def said(made: build.Plan, wanted: build.Wanted) -> tuple[Any, ...]:
         made.control_plane_addresses,
         site.text(wanted, made),
         made.groups,
+        made.work,
     )
 
 
@@ -266,7 +267,7 @@ for cluster in (SimulatedCluster(5, 2), SimulatedCluster(5, 2).converge()):
     for looks in (cluster.looks(), {**cluster.looks(), "cp2": None, "w1": None}):
         made = site.make(cluster.wanted(), looks)
         print(made.api_host, made.control_plane_addresses, made.warnings)
-        print(site.text(cluster.wanted(), made))
+        print(site.text(cluster.wanted(), made), made.work)
 """
 
 
@@ -1037,13 +1038,13 @@ def test_lost_file_of_a_control_plane_is_a_warning() -> None:
 # Texts.
 
 
-def test_text_has_each_step_with_its_reason() -> None:
+def test_text_has_each_host_with_its_state() -> None:
     cluster = SimulatedCluster(2, 1)
     wanted = cluster.wanted()
     shown = site.text(wanted, cluster.plan())
     assert shown.splitlines()[0] == f"Plan for Kubernetes 1.20.2 (proven), stacked etcd, endpoint {ENDPOINT}"
-    assert re.search(r"^  cp1  initialise the cluster  there is no cluster yet", shown, re.MULTILINE)
-    assert re.search(r"^  w1   join as worker          after cp1 has initialised the cluster", shown, re.MULTILINE)
+    assert re.search(r"^  cp1  new control plane  there is no cluster yet", shown, re.MULTILINE)
+    assert re.search(r"^  w1   new worker         after cp1 has initialised the cluster", shown, re.MULTILINE)
     assert "Warning: cluster: control planes: found 2" in shown
 
 

@@ -13,7 +13,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import approval
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import module_errors
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.plan import Plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, VirtualIp, Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, checks, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import steps as site_steps
@@ -68,8 +70,10 @@ def test_changed_settings_and_labels_have_their_lines_and_groups() -> None:
     assert {host for host, groups in made.groups.items() if "plan_kubelet_settings" in groups} == {"cp1", "w1", "w2"}
     assert made.settings.kubelets["w2"] == "maxPods: 110"  # it only gets the file of its patch
     assert {host for host, groups in made.groups.items() if "plan_labels" in groups} == {"w1"}
-    assert "kubelet maxPods: 110 → 50" in site.text(wanted, made)
-    assert "zone=a (w1)" in site.text(wanted, made)
+    printed = approval.lines(Plan(made.work).changes)
+    assert "Step for cp1, w1: change kubelet maxPods: 110 → 50" in printed
+    assert "Step for w1: add the label zone=a" in printed
+    assert "maxPods: 110 → 50" not in site.text(wanted, made)
 
 
 def returned(
@@ -84,7 +88,7 @@ def returned(
 
 @pytest.mark.parametrize("action", [phases.INITIALISE, phases.RESUME])
 def test_groups_of_the_first_control_plane(action: str) -> None:
-    assert returned(action)["groups"] == ["plan_etcd_restart", "plan_initialise"]
+    assert returned(action)["groups"] == ["plan_initialise", "plan_etcd_restart"]
 
 
 @pytest.mark.parametrize("action", [phases.JOIN, phases.REJOIN, phases.FINISH])
@@ -208,8 +212,8 @@ def groups(made: build.Plan, wanted: Wanted = WANTED) -> dict[str, list[str]]:
 def test_groups_for_changes_of_the_cluster_have_only_nodes() -> None:
     hosts = steps(w1=build.WORKER, w2=build.WORKER, etcd1=build.ETCD_MEMBER)
     assert groups(build.Plan(hosts, spreads_dns=True, cordoned=["w2.example.com"])) == {
-        "w1": ["plan_dns", "plan_network"],
-        "w2": ["plan_dns", "plan_uncordon", "plan_network"],
+        "w1": ["plan_network", "plan_dns"],
+        "w2": ["plan_network", "plan_uncordon", "plan_dns"],
         "etcd1": [],
     }
     assert groups(build.Plan(hosts, applies_network=False))["w1"] == []

@@ -12,11 +12,13 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.plan import UNCH
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import Profile
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import mode
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.access import Access
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.content_plan import ContentPlan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.plan import RESTORED, Request, plan
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 
 CHART = {"action": "install", "namespace": "apps", "name": "web", "version": "1.0.0", "digest": "abc"}
+CHART["reason"] = "not in the cluster yet"
 PROBLEM = Problem(CLUSTER, "chart web", "none", "a chart", "Correct it.", "ChartVersion")
 RESTORE_RECORD = {"id": "1"}
 
@@ -41,6 +43,7 @@ def planned(purpose=mode.BUILD, cluster=None, observed=None, content=None, **giv
         read_selinux=lambda _host: None,
         with_enforcer=lambda wanted, _observations: wanted,
         read_content=lambda *_arguments, repairs: ContentPlan() if repairs else content or ContentPlan(),
+        read_access=lambda _wanted, _cluster: Access(),
     )
     return plan(replace(request, **given))
 

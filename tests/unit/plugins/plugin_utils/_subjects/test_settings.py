@@ -92,7 +92,7 @@ def changed(made, host):
 
 def test_nothing_changes_without_named_settings() -> None:
     made = decide({"cp1": control_plane("profiling=false")})
-    assert (made.text(), made.objects, changed(made, "cp1")) == ("", [], [])
+    assert (made.lines(), made.recorded, made.objects, changed(made, "cp1")) == ([], {}, [], [])
 
 
 def test_nothing_changes_where_the_cluster_has_the_settings() -> None:
@@ -103,7 +103,7 @@ def test_nothing_changes_where_the_cluster_has_the_settings() -> None:
         kubelet={"nodeStatusReportFrequency": "5m", "protectKernelDefaults": False, "readOnlyPort": 0},
         kube_proxy={"conntrack": {"maxPerCore": 0}},
     )
-    assert (made.text(), changed(made, "cp1")) == ("", [])
+    assert (made.lines(), made.recorded, changed(made, "cp1")) == ([], {}, [])
 
 
 @pytest.mark.parametrize(
@@ -159,7 +159,7 @@ def test_patch_of_a_flag_has_precedence_on_its_host() -> None:
     cluster = {"apiServer": {"extraArgs": [{"name": "v", "value": "2"}]}}
     recorded = {"cluster": settings.dump(settings.combined(settings.load(CLUSTER), cluster))}
     assert decide({"cp1": control_plane("v=2", "v=4")}, recorded, cluster=cluster).control_planes == ["cp1"]
-    assert decide({"cp1": control_plane("v=2", "v=4", patched=("v",))}, recorded, cluster=cluster).text() == ""
+    assert decide({"cp1": control_plane("v=2", "v=4", patched=("v",))}, recorded, cluster=cluster).lines() == []
 
 
 def test_pod_that_the_user_removed_has_no_differences() -> None:
@@ -364,7 +364,7 @@ def test_value_that_a_kubelet_already_has_is_recorded_for_upgrades_and_is_no_cha
     own = {"w1": {"maxPods": 50}}
     made = settings.decide(Details().applied, versions.parse("1.36.2"), RECORDED, {"w1": look}, {}, [], of_nodes=own)
     assert (made.lines(), changed(made, "w1")) == ([], ["kubelet"])
-    assert made.text().endswith("upgrades then keep: maxPods (w1)")
+    assert made.recorded == {"w1": ["maxPods"]}
     assert made.kubelets == {"w1": look.kubelet["configuration"]}
 
 
@@ -401,4 +401,4 @@ def test_value_that_all_kubelets_have_is_only_recorded_in_the_cluster(other, is_
     nodes = {name: Observation(name, "192.0.2.21", kubelet={"configuration": text}) for name, text in texts.items()}
     made = decide(nodes, kubelet={"maxPods": 50})
     assert (bool(made.lines()), applied(made, "kubelet")["maxPods"]) == (is_change, 50)
-    assert ("upgrades then keep: maxPods (kubelet-config)" in made.text()) != is_change
+    assert (made.recorded == {"kubelet-config": ["maxPods"]}) != is_change
