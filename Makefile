@@ -90,7 +90,7 @@ check: $(VENV)/installed ## run lint, types and unit tests; needs no root and no
 	UNIT_EXAMPLES=$${UNIT_EXAMPLES:-10} $(MAKE) --no-print-directory --jobs=2 --output-sync --keep-going unit lint types
 
 .PHONY: generate
-generate: $(VENV)/installed ## write the pages, tables and argument specs that follow from plugins/plugin_utils/_input/declared
+generate: $(VENV)/installed ## write the pages, tables, schemas and argument specs that follow from plugins/plugin_utils/_input/declared
 	PYTHONPATH=.collections python tests/generate.py
 
 .PHONY: lint

@@ -6,11 +6,13 @@ Most files also have text that people write. There, only the lines between ``BEG
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+import inventory_schema
 import yaml
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_proxy, variables
@@ -39,6 +41,8 @@ def files() -> Iterator[tuple[str, str]]:
     tools = {"__preflight_tools": [tool._asdict() for tool in preflight.TOOLS]}
     yield with_parts("roles/preflight/vars/main.yml", {"tools": as_yaml(tools, flow_style=None)})
     yield with_parts(f"{DECLARED}/read_by_roles.py", {"names": names_read_by_roles()})
+    yield f"meta/{inventory_schema.VARIABLES_FILE}", as_json(inventory_schema.of_variables())
+    yield f"meta/{inventory_schema.INVENTORY_FILE}", as_json(inventory_schema.of_inventory())
 
 
 def with_parts(path: str, parts: Mapping[str, str]) -> tuple[str, str]:
@@ -144,6 +148,10 @@ class Dumper(yaml.SafeDumper):
 
 def as_yaml(data: Mapping[str, Any], flow_style: bool | None = False) -> str:
     return yaml.dump(data, Dumper=Dumper, sort_keys=False, width=110, allow_unicode=True, default_flow_style=flow_style)
+
+
+def as_json(data: Mapping[str, Any]) -> str:
+    return json.dumps(data, indent=2, ensure_ascii=False) + "\n"
 
 
 def names_read_by_roles() -> str:

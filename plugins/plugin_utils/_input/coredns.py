@@ -30,14 +30,8 @@ def service_address(cluster: Mapping[str, Any]) -> str:
 
 
 def check(variable: str, settings: Mapping[str, Any]) -> Iterator[Problem]:
-    checks = {
-        "forwarders": _check_servers,
-        "zones": _check_zones,
-        "replicas": _check_replicas,
-        "resources": _check_resources,
-    }
-    yield from security.unknown_keys(variable, settings, checks)
-    for name, check_value in checks.items():
+    yield from security.unknown_keys(variable, settings, CHECKS)
+    for name, check_value in CHECKS.items():
         if settings.get(name) not in (None, [], {}):
             yield from check_value(f"{variable}.{name}", settings[name])
 
@@ -123,3 +117,11 @@ def _is_amount(text: str) -> bool:
         return TYPES["quantity"].accepts(text) and thousandths(text) > 0
     except OverflowError:
         return False
+
+
+CHECKS = {
+    "forwarders": _check_servers,
+    "zones": _check_zones,
+    "replicas": _check_replicas,
+    "resources": _check_resources,
+}

@@ -47,9 +47,11 @@ def warnings(wanted: Wanted, observations: Mapping[str, Observation | None], tod
             ended.setdefault(release, []).append(host)
     example = "" if has_ended(runtimes.DEFAULT_CONTAINERD, today) else f", such as {runtimes.DEFAULT_CONTAINERD}"
     expected = f"a release that its developers support{example}"
-    action = (
-        f"Set {runtimes.VERSION}, and run upgrade.yml. If you rely on the fixes of your distribution, "
-        f"add {CODE} to cluster_kubeadm_ignore_preflight_errors."
+    alternative = (
+        f"If you rely on the fixes of your distribution, add {CODE} to cluster_kubeadm_ignore_preflight_errors."
     )
+    members = {host for host, observation in observations.items() if observation and observation.is_member}
     for release, names in ended.items():
+        when = ", and run upgrade.yml" if members.intersection(names) else " before these hosts join"
+        action = f"Set {runtimes.VERSION}{when}. {alternative}"
         yield Problem(CLUSTER, CONTAINERD, f"{release} on {some(names)}", expected, action, CODE)

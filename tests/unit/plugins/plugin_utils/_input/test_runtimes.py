@@ -203,6 +203,14 @@ def test_site_does_not_need_the_default_release_for_a_host_with_containerd_2():
     assert [finding.problem.host for finding in downloads.for_site(wanted, looks)] == ["w2"]
 
 
+@pytest.mark.parametrize("is_member", [True, False])
+def test_only_hosts_of_a_cluster_are_sent_to_an_upgrade_for_their_old_release(is_member):
+    cluster, version = Cluster.of("1.34.3"), versions.parse("1.34.3")
+    look = Observation("w1", "", has_run=is_member, machine={"runtime_releases": {"containerd": "1.6.20"}})
+    (warning,) = runtime_support.warnings(cluster.wanted(version), {"w1": look}, datetime.date(2027, 1, 1))
+    assert ("upgrade.yml" in warning.action) == is_member
+
+
 def test_releases_that_are_out_of_support():
     releases = ["1.6.20", "1.7.31", "2.0.7", "2.1.9", "2.3.4", "2.9.0"]
     ended = [release for release in releases if runtime_support.has_ended(release, datetime.date(2027, 1, 1))]
