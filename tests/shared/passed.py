@@ -26,6 +26,7 @@ ALSO_READ = {
     "e2e": ("README.md",),
     "integration": ("docs/site.md", "tests/bench/"),
     "kernel": ("molecule/", ".config/molecule/"),
+    "operations": ("docs/pipelines.md",),
     "production": ("docs/applications.md", "docs/manifests.md"),
     "scenarios": ("molecule/", ".config/molecule/"),
     "variants": ("tests/unit/fixtures/haproxy/", "tests/unit/fixtures/kube_vip/"),
