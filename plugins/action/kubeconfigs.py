@@ -5,27 +5,21 @@
 
 from __future__ import annotations
 
-import base64
 import datetime
 import os
 import sys
 from collections.abc import Mapping
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import API_PORT
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import url
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig, users
-from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509 as identity
-from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import git_ignore, output
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import dump
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import git_ignore, kubeconfig_files, output
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.kubeconfig_files import Owner
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 try:
@@ -37,26 +31,6 @@ except ImportError as error:
     CRYPTOGRAPHY_MISSING: ImportError | None = error
 else:
     CRYPTOGRAPHY_MISSING = None
-
-# The clocks of controller and cluster may differ by this much, before a certificate's lifetime seems too long.
-CLOCKS_APART = datetime.timedelta(hours=1)
-
-
-@dataclass(frozen=True)
-class Owner:
-    """The owner of a kubeconfig.
-
-    Attributes:
-        name: the user's name.
-        path: the path of the kubeconfig.
-        groups: the user's groups.
-        days: the longest lifetime of a certificate. If it is None, the cluster decides.
-    """
-
-    name: str
-    path: str
-    groups: tuple[str, ...] = ()
-    days: int | None = None
 
 
 class ActionModule(HostAction):
@@ -94,13 +68,15 @@ class ActionModule(HostAction):
                 "oidc": {"type": "dict", "default": {}},
             },
         )
-        options["endpoint"] = options["endpoint"] or _one_control_plane(options["nodes"], options["path"])
+        options["endpoint"] = options["endpoint"] or kubeconfig_files.one_control_plane(
+            options["nodes"], options["path"]
+        )
         if options["only_renew"] and not os.path.exists(f"{options['path']}-oidc"):
             options["oidc"] = {}
         result = self._with_certificates(result, options, task_vars)
-        path, admin = f"{options['path']}-oidc", _read(options["path"])
+        path, admin = f"{options['path']}-oidc", kubeconfig_files.read(options["path"])
         if options["oidc"] and (admin or self._task.check_mode):
-            text = _for_oidc(options, admin.config.ca if admin else "")
+            text = kubeconfig_files.for_oidc(options, admin.config.ca if admin else "")
             if read_text(path) != text:
                 result["changed"] = True
                 result["diff"].append(difference(path, "", "a kubeconfig for OpenID Connect"))
@@ -114,7 +90,7 @@ class ActionModule(HostAction):
         if CRYPTOGRAPHY_MISSING:
             raise AnsibleActionFail(str(_without_cryptography(CRYPTOGRAPHY_MISSING)))
         server = f"https://{options['endpoint']}"
-        owners = _owners(options)
+        owners = kubeconfig_files.owners(options)
         if any(os.path.realpath(owner.path) == os.path.realpath(options["path"]) for owner in owners[1:]):
             raise AnsibleActionFail(
                 f"path: found {options['path']} for the administrator and for a user, expected different paths "
@@ -124,8 +100,8 @@ class ActionModule(HostAction):
             owner: reason
             for owner in owners
             if (
-                reason := _other_cas(owner, options["trusted_ca"])
-                or _reason_to_renew(owner, server, options["ca_hash"], options["renew_days"])
+                reason := kubeconfig_files.other_cas(owner, options["trusted_ca"])
+                or kubeconfig_files.reason_to_renew(owner, server, options["ca_hash"], options["renew_days"])
             )
         }
         bind, unbind = users.decide(
@@ -175,7 +151,7 @@ class ActionModule(HostAction):
             return result
         for owner, key in keys.items():
             config = kubeconfig.Kubeconfig(server, signed["ca"], signed["certificates"][owner.name], _pem(key))
-            _set_aside(owner, _hashes(signed["ca"]))
+            _set_aside(owner, kubeconfig_files.hashes(signed["ca"]))
             rendered = kubeconfig.render(cluster=options["cluster"], user=owner.name, config=config)
             write_atomic(owner.path, rendered.encode(), 0o600)
         return result
@@ -184,69 +160,17 @@ class ActionModule(HostAction):
         """Let Git ignore the kubeconfigs, and the copies that ``_set_aside`` makes. Return the diffs."""
         existing = [owner for owner in owners if owner in renewed or os.path.exists(owner.path)]
         tracked = [owner for owner in existing if git_ignore.is_tracked(owner.path)]
-        if refused := [_tracked(owner.path) for owner in tracked if owner in renewed]:
+        if refused := [kubeconfig_files.tracked(owner.path) for owner in tracked if owner in renewed]:
             raise AnsibleActionFail(str(Refusal(refused)))
         for owner in tracked:
-            output.warn(_tracked(owner.path))
+            output.warn(kubeconfig_files.tracked(owner.path))
         diffs = []
         for owner in existing:
-            folder, name = os.path.split(os.path.abspath(owner.path))
-            patterns = [git_ignore.literal(name), f"{git_ignore.literal(name)}.*Z"]
+            folder = os.path.dirname(os.path.abspath(owner.path))
             if owner in renewed or os.access(folder, os.W_OK):
-                rules = git_ignore.add(folder, patterns, check_mode=self._task.check_mode)
+                rules = owner.ignore_in_git(check_mode=self._task.check_mode)
                 diffs += [difference(f"{folder}/.gitignore", "", _lines(rules))] if rules else []
         return diffs
-
-
-def _tracked(path: str) -> Problem:
-    return Problem(
-        host="controller",
-        subject=path,
-        found="a file that Git tracks",
-        expected="an untracked one, because it has a private key",
-        action="Run `git rm --cached` for it. A key that was committed stays valid until its certificate expires.",
-        code="TrackedKubeconfig",
-    )
-
-
-def _one_control_plane(nodes: Mapping[str, Any], path: str) -> str:
-    """The endpoint of an API server. That of the present kubeconfig stays while its node is Ready."""
-    present = _read(path)
-    ranked = [
-        (not node["ready"], not present or present.config.server != server, name, server)
-        for name, node in nodes.items()
-        if node["control_plane"] and node["address"] and (server := url(node["address"], API_PORT))
-    ]
-    return min(ranked)[-1].removeprefix("https://") if ranked else ""
-
-
-def _for_oidc(options: Mapping[str, Any], ca: str) -> str:
-    """A kubeconfig without a secret, for all users. The plugin kubelogin of kubectl gets their tokens."""
-    oidc, name = options["oidc"], options["cluster"]
-    arguments = [f"--oidc-issuer-url={oidc['issuer']}", f"--oidc-client-id={oidc['client_id']}"]
-    arguments += [f"--oidc-extra-scope={scope}" for scope in oidc.get("scopes", ())]
-    arguments += [f"--certificate-authority-data={_base64(oidc['ca'])}"] if oidc.get("ca") else []
-    login = {
-        "apiVersion": "client.authentication.k8s.io/v1",
-        "command": "kubectl",
-        "args": ["oidc-login", "get-token", *arguments],
-        "interactiveMode": "IfAvailable",
-    }
-    cluster = {"server": f"https://{options['endpoint']}", "certificate-authority-data": _base64(ca)}
-    return dump(
-        {
-            "apiVersion": "v1",
-            "kind": "Config",
-            "clusters": [{"name": name, "cluster": cluster}],
-            "users": [{"name": f"oidc@{name}", "user": {"exec": login}}],
-            "contexts": [{"name": f"oidc@{name}", "context": {"cluster": name, "user": f"oidc@{name}"}}],
-            "current-context": f"oidc@{name}",
-        }
-    )
-
-
-def _base64(text: str) -> str:
-    return base64.b64encode(text.encode()).decode()
 
 
 def _without_cryptography(error: ImportError) -> Problem:
@@ -258,23 +182,6 @@ def _without_cryptography(error: ImportError) -> Problem:
         action="Install it for the Python that runs Ansible.",
         code="MissingPackage",
     )
-
-
-def _owners(options: Mapping[str, Any]) -> list[Owner]:
-    """The administrator first, then the users."""
-    folder = os.path.dirname(options["path"])
-    return [
-        Owner(options["user"], options["path"], (users.ADMINS,)),
-        *(
-            Owner(
-                user["name"],
-                user.get("path") or os.path.join(folder, f"{user['name']}.kubeconfig"),
-                tuple(user.get("groups") or ()),
-                user.get("days"),
-            )
-            for user in options["users"]
-        ),
-    ]
 
 
 def _lines(found: list[Any]) -> str:
@@ -294,76 +201,9 @@ def _request(key: ec.EllipticCurvePrivateKey, owner: Owner) -> str:
     return request.public_bytes(serialization.Encoding.PEM).decode()
 
 
-@dataclass(frozen=True)
-class _Found:
-    """An existing kubeconfig, with its CA, its client certificate, and the certificate's user and groups."""
-
-    config: kubeconfig.Kubeconfig
-    authority: identity.Certificate
-    certificate: identity.Certificate
-    name: str
-    groups: frozenset[str]
-
-
-def _read(path: str) -> _Found | None:
-    """The kubeconfig in this file, or None if it is not a kubeconfig with one cluster and a client certificate."""
-    text = read_text(path)
-    try:
-        config = kubeconfig.parse(text or "")
-        if len(kubeconfig.clusters_in(text or "")) != 1:
-            return None
-        subject = x509.load_pem_x509_certificate(config.certificate.encode()).subject
-        groups = subject.get_attributes_for_oid(NameOID.ORGANIZATION_NAME)
-        certificate = identity.parse(config.certificate)
-        return _Found(
-            config,
-            identity.parse(config.ca),
-            certificate,
-            certificate.common_name,
-            frozenset(str(group.value) for group in groups),
-        )
-    except ValueError:
-        return None
-
-
-def _other_cas(owner: Owner, trusted: str) -> str | None:
-    """Whether a kubeconfig does not have these CAs (PEM), if there are some."""
-    found = _read(owner.path)
-    if not trusted or found is None or _hashes(found.config.ca) == _hashes(trusted):
-        return None
-    return "it does not trust the same CAs as the cluster"
-
-
-def _hashes(ca: str) -> list[str]:
-    return [one.public_key_hash for one in identity.parse_all(ca)]
-
-
-def _reason_to_renew(owner: Owner, server: str, ca_hash: str | None, renew_days: int) -> str | None:
-    if not os.path.exists(owner.path):
-        return "the file does not exist"
-    found = _read(owner.path)
-    if found is None:
-        return "the present file is not a kubeconfig with a client certificate"
-    if ca_hash is not None and found.authority.public_key_hash != ca_hash:
-        return "the present file belongs to another cluster"
-    if found.name != owner.name:
-        return f"the present file belongs to the user {found.name}"
-    if found.groups != frozenset(owner.groups):
-        return f"its certificate has the groups {', '.join(sorted(found.groups)) or '(none)'}"
-    if found.config.server != server:
-        return f"its server is {found.config.server}"
-    now = datetime.datetime.now(datetime.timezone.utc)
-    left = found.certificate.not_after - now
-    if Expiry.of(owner.path, found.certificate).is_due(now, renew_days):
-        return f"its certificate expires in {left.days} days"
-    if owner.days is not None and left > datetime.timedelta(days=owner.days) + CLOCKS_APART:
-        return f"its certificate is valid for {left.days} more days"
-    return None
-
-
 def _set_aside(owner: Owner, ca_hashes: list[str]) -> None:
     """Rename a file that is not a kubeconfig of this cluster and user, instead of deleting it."""
-    found = _read(owner.path)
+    found = kubeconfig_files.read(owner.path)
     replaced = found is not None and found.authority.public_key_hash in ca_hashes and found.name == owner.name
     if os.path.exists(owner.path) and not replaced:
         moment = datetime.datetime.now(datetime.timezone.utc).strftime("%Y%m%dT%H%M%SZ")

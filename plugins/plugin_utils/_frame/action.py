@@ -47,7 +47,7 @@ from .._state.foreign_etcd_data import without_foreign_data
 from .._state.node_registration import without_unissued_certificates
 from .._state.observation import Observation
 from .._subjects.bundle import downloads
-from . import output, run_notes
+from . import noted_steps, output, run_notes
 from .plan import UNCHANGED, Plan
 
 # The options of plans for a whole cluster: its hosts, and what ``node_info`` has found on them.
@@ -107,6 +107,8 @@ def publish(plan: Plan) -> dict[str, Any]:
         leave(plan.left)
     if is_first_plan:
         run_notes.add(steps=[vars(change) for change in plan.changes], charts=plan.digests)
+    elif plan.continues:
+        noted_steps.add(plan.changes)
     return {**plan.values, "groups": plan.groups}
 
 
