@@ -148,6 +148,19 @@ def test_mistake_in_a_variable_of_an_operation_is_named(tmp_path, book, given, w
     assert words in run(tmp_path, book, CLUSTER, "-e", given).output
 
 
+@pytest.mark.parametrize(
+    ("book", "given", "code"),
+    [
+        ("site", "cluster_certificate_renewal=Mon 03:00", "InvalidVariable"),
+        ("recover", "recovery_snapshot=latest", "UnknownVariable"),
+        ("open_snapshot", "snapshot_open_dest=/srv/opened", "UnknownVariable"),
+    ],
+)
+def test_setting_that_would_be_lost_is_refused_before_a_connection(tmp_path, book, given, code):
+    done = run(tmp_path, book, CLUSTER, "-e", given)
+    assert (done.codes, done.attempts) == ({code}, "")
+
+
 @pytest.mark.parametrize("as_file", [False, True], ids=["text", "file"])
 def test_private_key_in_place_of_the_public_one_is_named_but_not_shown(tmp_path, as_file):
     key = age.new_identity()

@@ -34,6 +34,18 @@ def words(text: str) -> list[str]:
     return [token[0].strip('"') for token in _tokens(text)]
 
 
+def lines(text: str) -> list[list[str]]:
+    """Return the words of each line that has any. A line break ends the arguments of a plugin."""
+    found: list[list[str]] = []
+    end = 0
+    for token in _tokens(text):
+        if not found or "\n" in text[end : token.start()]:
+            found.append([])
+        found[-1].append(token[0].strip('"'))
+        end = token.end()
+    return found
+
+
 def blocks(text: str) -> Iterator[Block]:
     depth = opening = 0
     keys: list[re.Match[str]] = []

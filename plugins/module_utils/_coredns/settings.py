@@ -101,4 +101,4 @@ def _below(prefix: str, settings: Settings) -> dict[str, str | None]:
 def _meaning(name: str, value: str | None) -> object:
     if value is None:
         return None
-    return thousandths(value) if name.startswith(RESOURCES) else corefile.words(value)
+    return thousandths(value) if name.startswith(RESOURCES) else corefile.lines(value)

@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import Type, like, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import digest, is_below
 
-from . import advice, schedules
+from . import advice, schedules, variables
 
 # A reset or a reboot empties them.
 _VOLATILE_FOLDERS = (
@@ -181,7 +181,10 @@ def kind(value: Mapping[str, Any] | str | None) -> str:
 
 def configured(value: Mapping[str, Any] | str | None) -> Mapping[str, Any]:
     """Return the settings of a folder or a bucket, or nothing."""
-    return value if isinstance(value, Mapping) else {}
+    if not isinstance(value, Mapping):
+        return {}
+    local_disk = variables.as_type(bool, value.get("local_disk"))
+    return value if local_disk is None else {**value, "local_disk": local_disk}
 
 
 def check(variable: str, value: Mapping[str, Any] | str) -> Iterator[Problem]:

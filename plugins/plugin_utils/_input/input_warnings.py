@@ -13,11 +13,13 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
+from . import units
 from .charts.release import ABSENT, Release
 
 _POD_NETWORK_CHART = re.compile(r"(cilium|calico|tigera-operator|flannel|antrea|kube-ovn)(-v?\d.*\.tgz)?")
 _ENDINGS = r"\.(ini|ya?ml|json|toml|conf|cfg|xml|properties|txt|csv|pem|crt|key|j2)"
 _PATH = re.compile(rf"[\w./~-]+{_ENDINGS}|(~|\.\.?|/etc|/home|files)/[\w./-]+")
+_WITH_AMOUNTS = (".limits", ".requests", ".kubeReserved", ".systemReserved", ".evictionHard", ".evictionSoft")
 _PRINTED_JINJA_FUNCTION = re.compile(r"<class '(jinja2\.|range'|dict')|<function [\w.<>]+ at 0x")
 
 
@@ -61,6 +63,8 @@ def _is_file_name(name: str, value: Any) -> bool:
 def _check_nested(subject: str, value: Any) -> Iterator[Problem]:
     if isinstance(value, Mapping):
         for name in value:
+            if subject.endswith(_WITH_AMOUNTS):
+                yield from _check_amount(subject, str(name), value[name])
             if name != "values_files":
                 yield from _check_nested(f"{subject}.{name}", value[name])
     elif isinstance(value, list):
@@ -81,6 +85,14 @@ def _check_nested(subject: str, value: Any) -> Iterator[Problem]:
         )
     elif re.fullmatch(r"cluster_control_plane_files\[\d+]\.content", subject) and _PATH.fullmatch(value):
         yield _warning(subject, "a path", "the text of the file", "Write src instead of content, or use a lookup.")
+
+
+def _check_amount(subject: str, name: str, amount: Any) -> Iterator[Problem]:
+    resource = name.removesuffix(".available")
+    # Large machines have hundreds of cores.
+    if resource != "cpu" and units.probably_meant(resource, amount):
+        action = "Write the unit. Without one, it counts bytes, and m means thousandths of a byte."
+        yield _warning(f"{subject}.{name}", "a tiny amount", units.EXPECTED[resource], action)
 
 
 def _as_written(value: Any) -> str:

@@ -183,6 +183,8 @@ class Inventory:
             self._omitted(host, name)
         except limits.TooLarge as error:
             self._problems.append(error.problem(host, name))
+        except UnicodeError:
+            self._problems.append(variables.not_utf8(host, name))
         except errors.AnsibleError as error:
             problem = variables.unresolved(host, name, str(error), " ".join(_texts(found[name])))
             self._problems.append(replace(problem, found=problem.found + self._failing_entry(templar, name)))
@@ -628,6 +630,8 @@ def _within_limits(templar: Templar, value: Any) -> Any:
                 documents.measure(str(content), limits.MANIFEST)
     resolved = _decrypted(templar.template(value))
     limits.VARIABLE.measure(resolved)
+    if own:  # the lookup "file" returns the bytes of other encodings as characters that cannot be encoded
+        json.dumps(resolved, ensure_ascii=False, default=str, skipkeys=True).encode()
     return resolved
 
 

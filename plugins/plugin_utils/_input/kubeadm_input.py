@@ -92,6 +92,9 @@ _KUBELET_LABELS = frozenset(
     )
 )
 
+# The last minor version that has the code of each cloud provider.
+_BUILT_IN_PROVIDERS = {"aws": 26, "azure": 29, "gce": 30, "openstack": 25, "vsphere": 29}
+
 # The run merges these fields with its own.
 _LAID_OVER = {
     "cluster_init_configuration": ("nodeRegistration", "localAPIEndpoint"),
@@ -150,6 +153,7 @@ def check(name: str, body: Any, variables: Mapping[str, Any], host: str = CLUSTE
         if field in body and body[field] is None:
             action = "Add fields, or remove it."
             problems.append(Problem(host, f"{name}.{field}", "nothing", "a mapping", action, "InvalidVariable"))
+    problems += _cloud_providers(host, name, body, version)
     contradictions = {
         "cluster_kubelet_configuration": _kubelet,
         OF_NODE: _kubelet,
@@ -160,6 +164,19 @@ def check(name: str, body: Any, variables: Mapping[str, Any], host: str = CLUSTE
     for path, found, wanted, action in contradictions(body, variables):
         problems.append(Problem(host, f"{name}.{path}", found, wanted, action, "ConflictingVariables"))
     return problems
+
+
+def _cloud_providers(
+    host: str, name: str, body: Mapping[str, Any], version: versions.Version | None
+) -> Iterator[Problem]:
+    """Refuse a provider with which a program does not start."""
+    built_in = [provider for provider, last in _BUILT_IN_PROVIDERS.items() if not version or version.minor <= last]
+    for path in ("nodeRegistration.kubeletExtraArgs", "controllerManager.extraArgs", "apiServer.extraArgs"):
+        provider = dict(arguments(find(body, path))).get("cloud-provider")
+        if provider and provider not in ("external", *built_in):
+            action = "Write external, and install the controller manager of your cloud. See docs/cloud.md."
+            expected = " or ".join(("external", *built_in))
+            yield Problem(host, f"{name}.{path}.cloud-provider", show(provider), expected, action, "InvalidVariable")
 
 
 def warnings(variables: Mapping[str, Any]) -> list[Problem]:

@@ -54,8 +54,8 @@ class Limits:
     def too_deep(self) -> TooLarge:
         return TooLarge("too many levels of nesting", f"at most {self.depth} levels")
 
-    def measure(self, data: Any) -> None:
-        """Raise ``TooLarge`` for data beyond these limits, also if it contains itself."""
+    def measure(self, data: Any) -> tuple[int, int]:
+        """Return the size and the number of values. Raise ``TooLarge`` beyond these limits, also for a cycle."""
         size, values, pending = 0, 1, [(data, 0)]
         while pending:
             value, depth = pending.pop()
@@ -67,8 +67,11 @@ class Limits:
                 self.check(size, values, depth)
                 pending += [(child, depth) for child in children]
         self.check(size)
+        return size, values
 
 
+NAMES_IN_A_FOLDER = 10_000
+"""The most files and folders below the folder of one manifest."""
 MANIFEST = Limits(size=16 * MIB, values=500_000, depth=100)
 CHART = Limits(size=64 * MIB, values=4_000_000, depth=100)  # definitions of custom resources are large
 VARIABLE = Limits(size=8 * MIB, values=50_000, depth=50)

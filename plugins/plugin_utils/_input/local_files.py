@@ -20,7 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 
 from . import documents, limits, variables
 
-_TYPES = {"adopt": bool, "once": bool, "skip_crds": bool, "wait": bool, "secret": bool, "timeout_seconds": int}
+_TYPES = {**dict.fromkeys(("adopt", "early", "once", "secret", "skip_crds", "wait"), bool), "timeout_seconds": int}
 _ENCRYPTED_PARTS = re.compile(r"!vault +\|-?\s+\$ANSIBLE_VAULT;|(?m:^sops:)(?s:.*)\bmac: ENC\[")
 _ADVICE_FOR_ANSIBLE_SYNTAX = "Correct the file. Only Helm reads it: put {{ in quotes, and remove !unsafe."
 
@@ -109,6 +109,9 @@ class Reader:
             raise self._refusal(
                 subject, f"single encrypted values in {full_path}", "values that programs can read", action
             )
+        if documents.is_template(path, text):
+            action = "Ansible resolves no template in it. Put lookup('template', …) into objects, values or content."
+            raise self._refusal(subject, f"the template {full_path}", "a plain file", action)
         return text
 
     def _refusal(self, subject: str, found: str, expected: str, action: str) -> Refusal:

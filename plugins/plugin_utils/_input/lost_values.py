@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
@@ -19,6 +20,8 @@ from . import documents
 from .charts.presets import PRESETS
 from .charts.release import ABSENT, Release
 
+_PRINTED_AS_WRITTEN = re.compile(r"-?(0|[1-9][0-9]{0,5})(\.[0-9]*[1-9])?")
+
 
 def in_charts(
     entries: Sequence[Mapping[str, Any]], releases: Sequence[Release], presets: Sequence[Release]
@@ -30,6 +33,7 @@ def in_charts(
         subject = f"cluster_charts[{index}]"
         for number, file in enumerate(entry.get("values_files") or ()):
             yield from _repeated_keys(f"{subject}.values_files[{number}]", file["text"])
+            yield from _changed_versions(f"{subject}.values_files[{number}]", file["text"])
         if f"default/{entry['name']}" in keys:
             yield from _other_namespace(subject, entry)
     for release in releases:
@@ -45,10 +49,18 @@ def in_patches(patches_by_host: Mapping[str, Mapping[str, Any]]) -> Iterator[Pro
 
 def _repeated_keys(subject: str, text: str) -> Iterator[Problem]:
     with contextlib.suppress(yaml.YAMLError):  # some JSON is no YAML
-        if lines := documents.repeated_key(text):
-            found = f"the key of line {lines[0]} again in line {lines[1]}"
+        if found := documents.repeated_key(text):
             action = "Merge both into one. Only the last one has an effect."
             yield Problem(CLUSTER, subject, found, "each key once", action, "DoubtfulValue")
+
+
+def _changed_versions(subject: str, text: str) -> Iterator[Problem]:
+    with contextlib.suppress(yaml.YAMLError):  # some JSON is no YAML
+        for key, digits, line in documents.numbers(text):
+            if key.lower().endswith(("tag", "version")) and not _PRINTED_AS_WRITTEN.fullmatch(digits):
+                action = "Put it in quotes. Helm reads 1.10 as 1.1, and 20300131 as 2.0300131e+07."
+                found = f"a number that Helm changes in line {line}"
+                yield Problem(CLUSTER, subject, found, "text", action, "DoubtfulValue")
 
 
 def _other_namespace(subject: str, entry: Mapping[str, Any]) -> Iterator[Problem]:

@@ -10,6 +10,7 @@ import functools
 import re
 from collections.abc import Collection
 
+from . import kubespray_names
 from .advice import words
 
 _GROUPS = {
@@ -18,48 +19,14 @@ _GROUPS = {
     "load_balancers": "balancer haproxy lb loadbalancer",
     "etcd": "etcd",
 }
-_KUBESPRAY_NAMES = {
-    "cluster_audit_log": "kubernetes_audit",
-    "cluster_bin_dir": "bin_dir",
-    "cluster_charts": "cert_manager_enabled argocd_enabled dashboard_enabled registry_enabled "
-    "local_volume_provisioner_enabled node_feature_discovery_enabled",
-    "cluster_configuration": "supplementary_addresses_in_ssl_keys kube_kubeadm_apiserver_extra_args kube_feature_gates "
-    "kube_kubeadm_controller_extra_args kube_kubeadm_scheduler_extra_args kube_network_node_prefix "
-    "kube_apiserver_node_port_range kube_apiserver_bind_address "
-    "kube_network_node_prefix_ipv6",
-    "cluster_container_runtime": "container_manager",
-    "cluster_container_runtime_version": "containerd_version crio_version",
-    "cluster_control_plane_endpoint": "loadbalancer_apiserver apiserver_loadbalancer_domain_name kube_apiserver_port",
-    "cluster_encryption": "kube_encrypt_secret_data",
-    "cluster_etcd_topology": "etcd_deployment_type etcd_kubeadm_enabled",
-    "cluster_firewall": "disable_host_firewall",
-    "cluster_gateway": "ingress_nginx_enabled gateway_api_enabled",
-    "cluster_kube_proxy_configuration": "kube_proxy_mode kube_proxy_strict_arp",
-    "cluster_kubeadm_skip_phases": "kube_proxy_remove kubeadm_init_phases_skip",
-    "cluster_kubelet_configuration": "kubelet_max_pods kubelet_config_extra_args kube_reserved system_reserved",
-    "cluster_kubernetes_version": "kube_version k8s_version",
-    "cluster_metallb_addresses": "metallb_enabled metallb_config metallb_ip_range",
-    "cluster_metrics_server": "metrics_server_enabled",
-    "cluster_calico_mode": "calico_ipip_mode calico_vxlan_mode calico_network_backend",
-    "cluster_network": "kube_network_plugin",
-    "cluster_node_address": "ip ip6 access_ip access_ip6 node_ip",
-    "cluster_node_name": "kube_override_hostname",
-    "cluster_oidc": "kube_oidc_auth",
-    "cluster_image_repository": "kube_image_repo",
-    "cluster_pod_subnet": "kube_pods_subnet kube_pods_subnet_ipv6 pod_cidr pod_network_cidr ipv4_stack ipv6_stack "
-    "enable_dual_stack_networks",
-    "cluster_proxy": "http_proxy https_proxy no_proxy additional_no_proxy",
-    "cluster_registry_credentials": "containerd_registry_auth crio_registry_auth",
-    "cluster_registry_mirrors": "containerd_registries_mirrors containerd_registries docker_registry_mirrors "
-    "crio_registries",
-    "cluster_service_subnet": "kube_service_addresses kube_service_addresses_ipv6 service_cidr",
-    "cluster_storage": "local_path_provisioner_enabled",
-    "cluster_sysctls": "additional_sysctl",
-    "cluster_virtual_ip": "kube_vip_address vip",
-    "cluster_virtual_ip_interface": "kube_vip_interface",
-    "cluster_virtual_ip_provider": "kube_vip_enabled",
+_COMMON_NAMES = {
+    "k8s_version": "cluster_kubernetes_version",
+    "node_ip": "cluster_node_address",
+    "pod_cidr": "cluster_pod_subnet",
+    "pod_network_cidr": "cluster_pod_subnet",
+    "service_cidr": "cluster_service_subnet",
+    "vip": "cluster_virtual_ip",
 }
-_BY_KUBESPRAY_NAME = {name: ours for ours, names in _KUBESPRAY_NAMES.items() for name in names.split()}
 SET_BY_THE_PLAN = {
     "virtual_ip_address": "cluster_virtual_ip",
     "virtual_ip_router_id": "cluster_virtual_router_id",
@@ -109,8 +76,10 @@ def misspelt_group(name: str) -> str | None:
 def other_name(name: str, known: Collection[str]) -> str | None:
     """Return the variable of the collection for one of another installer, or for a name without ``cluster_``."""
     normalized = name.lower().replace("-", "_")
-    if normalized in _BY_KUBESPRAY_NAME:
-        return _BY_KUBESPRAY_NAME[normalized]
+    if normalized in kubespray_names.BY_NAME:
+        return kubespray_names.BY_NAME[normalized].ours
+    if normalized in _COMMON_NAMES:
+        return _COMMON_NAMES[normalized]
     without_product = _PRODUCT.sub("", normalized)
     candidates = [without_product]
     if "_" in normalized:  # one word alone, such as "users", can be anything
@@ -145,6 +114,16 @@ def safeguard(name: str) -> str | None:
 def reworded(name: str, known: frozenset[str]) -> str | None:
     """Return the variable whose name differs only by a synonym or by its unit."""
     return _by_meaning(known).get(_meaning(name))
+
+
+def within(name: str, known: Collection[str]) -> str | None:
+    """Return the longest name whose words are all in this one, such as encryption for encrypt_secrets."""
+    stems = _stems(name)
+    return max((candidate for candidate in sorted(known) if _stems(candidate) <= stems), key=len, default=None)
+
+
+def _stems(name: str) -> set[str]:
+    return {re.sub(r"(ion|ing|ed|s)$", "", word) for word in words(name)}
 
 
 def _meaning(name: str) -> str:

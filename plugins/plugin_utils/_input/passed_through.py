@@ -14,9 +14,10 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find, show
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 
-from . import backup, coredns, documents, limits, pem, schedules, security, setting_names
+from . import advice, backup, coredns, documents, limits, pem, schedules, security, setting_names
 from .charts import chart_checks
 from .manifests import entry as manifest_entry
 
@@ -98,7 +99,10 @@ def _check_flags(subject: str, flags: Any, program: str) -> Problems:
     for name, value in _flag_pairs(flags):
         flag_subject, text = f"{subject}.{name}", str(value)
         is_version = "version" in str(name) and re.fullmatch(r"1\.[0-9]{2}", text)
-        if program != "etcd" and DURATION_FLAGS.fullmatch(str(name)) and re.fullmatch(r"(?!0$)[0-9.]+", text):
+        if re.search("[A-Z]", str(name)) or name == "cloud_provider":  # the plan has to recognize the latter
+            action = f"Did you mean {'-'.join(advice.words(str(name)))}?"
+            yield _invalid(subject, f"the flag {name}", "a name in lower case, with hyphens", action)
+        elif program != "etcd" and DURATION_FLAGS.fullmatch(str(name)) and re.fullmatch(r"(?!0$)[0-9.]+", text):
             yield _invalid(
                 flag_subject, show(value), "a duration with its unit", f"Write the unit, such as {text}s or {text}h."
             )
@@ -117,6 +121,35 @@ def _check_configuration(variable: str, body: Mapping[str, Any]) -> Problems:
         ("nodeRegistration.kubeletExtraArgs", "kubelet"),
     ):
         yield from _check_flags(f"{variable}.{path}", find(body, path), program)
+    for path in ("nodeRegistration.taints", "registerWithTaints"):
+        yield from _check_taints(f"{variable}.{path}", find(body, path))
+    for name, value in _flag_pairs(find(body, "nodeRegistration.kubeletExtraArgs")):
+        if name == "register-with-taints" and value:
+            taints = [_parse_taint(text) for text in str(value).split(",")]
+            yield from _check_taints(f"{variable}.nodeRegistration.kubeletExtraArgs.{name}", taints)
+
+
+def _parse_taint(text: str) -> dict[str, str]:
+    """Read the form ``key=value:effect``."""
+    label, _colon, effect = text.partition(":")
+    key, _equals, value = label.partition("=")
+    return {"key": key, "value": value, "effect": effect}
+
+
+def _check_taints(subject: str, taints: Any) -> Problems:
+    """The API server would refuse the node. The check of the fields reports wrong types, and missing keys."""
+    seen = set()
+    for index, taint in enumerate(taints if isinstance(taints, (list, tuple)) else ()):
+        key, value, effect = find(taint, "key"), find(taint, "value") or "", str(find(taint, "effect"))
+        if not key or not isinstance(key, str) or not isinstance(value, str):
+            continue
+        if not node_labels.is_valid(key, value):
+            action = "Write key and value as separate fields." if "=" in key else "Correct the taint."
+            found = f"the key {show(key)} with the value {show(value)}"
+            yield _invalid(f"{subject}[{index}]", found, "a key and a value that are valid for labels", action)
+        elif (key, effect) in seen:
+            yield _invalid(subject, f"{key}:{effect} twice", "each key and effect once", "Remove one of them.")
+        seen.add((key, effect))
 
 
 def _check_patches(variable: str, patches: Mapping[str, Any]) -> Problems:
@@ -242,6 +275,8 @@ _CHECKS: dict[str, Callable[[str, Any], Problems]] = {
     "cluster_kubeadm_ignore_preflight_errors": _check_ignored_names,
     "cluster_kubeadm_skip_phases": _check_phases,
     "cluster_control_plane_files": security.check_files,
+    "cluster_kubelet_configuration": _check_configuration,
+    "cluster_node_kubelet_configuration": _check_configuration,
     "cluster_kubelet_certificate_names": security.check_certificate_names,
     "cluster_oidc": security.check_oidc,
     "cluster_patches": _check_patches,

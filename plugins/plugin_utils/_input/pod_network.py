@@ -10,6 +10,7 @@ import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from types import NoneType
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
@@ -392,10 +393,23 @@ def has_objects(documents: Iterable[Any]) -> bool:
 def flat(documents: Iterable[Any]) -> Iterator[Any]:
     """All documents that are not empty, with the items of each List in its place."""
     for document in documents:
-        if str(find(document, "kind")).endswith("List") and isinstance(document.get("items"), list):
-            yield from flat(document["items"])
+        if _is_list(document):
+            yield from flat(_with_kind(item, document) for item in document["items"] or ())
         elif document is not None:
             yield document
+
+
+def _is_list(document: Any) -> bool:
+    has_items = isinstance(document, Mapping) and "items" in document
+    return has_items and str(document.get("kind")).endswith("List") and isinstance(document["items"], (list, NoneType))
+
+
+def _with_kind(item: Any, parent: Mapping[str, Any]) -> Any:
+    """The API server leaves the kind out of the items of a list such as ConfigMapList."""
+    kind = str(parent["kind"]).removesuffix("List")
+    if not kind or not isinstance(item, Mapping) or item.get("kind") or item.get("apiVersion"):
+        return item
+    return {**item, "apiVersion": parent.get("apiVersion"), "kind": kind}
 
 
 def is_object(document: Any) -> bool:

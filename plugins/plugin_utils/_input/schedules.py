@@ -20,7 +20,7 @@ EXPECTED = {
     RENEWAL: "none, or a calendar event of systemd, such as Mon 03:00",
 }
 
-_WORDS = re.compile(r"[\w*,./:~+-]+( [\w*,./:~+-]+)*", re.ASCII)
+_WORDS = re.compile(r"[\w*,./:~+-]+( +[\w*,./:~+-]+)*", re.ASCII)
 _ZONE = re.compile(r" (UTC|[a-z]+/[\w/+-]+)$", re.ASCII | re.IGNORECASE)
 
 Answers = Mapping[str, Mapping[str, Any]]
@@ -28,8 +28,8 @@ Answers = Mapping[str, Mapping[str, Any]]
 
 
 def has_form(schedule: object) -> bool:
-    """Return whether a value can be a schedule at all. It becomes a line of a unit file."""
-    return isinstance(schedule, str) and _WORDS.fullmatch(schedule) is not None
+    """Return whether a value can be a schedule at all. It becomes a line of a unit file, and */6 is cron's."""
+    return isinstance(schedule, str) and _WORDS.fullmatch(schedule) is not None and "*/" not in schedule
 
 
 def with_zone(schedule: str) -> str:
@@ -78,6 +78,8 @@ def advice(schedule: object) -> str:
     text = str(schedule)
     if step := re.search(r"\*(/\d+):", text):
         return f"Write 00{step[1]} instead of *{step[1]}, which is the form of cron."
+    if abbreviation := re.search(r" (?!UTC$)([A-Z]{3,5})$", text):
+        return f"Write the time zone as a place, such as Europe/Berlin, instead of {abbreviation[1]}. Or use UTC."
     action = (
         'Write hourly, daily, "02:15" or "00/6:00", in quotes. The form of cron does not work, nor does a single date. '
         "Try it with `systemd-analyze calendar`."

@@ -10,6 +10,7 @@ import json
 import os
 import re
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
@@ -44,15 +45,35 @@ def read(entry: Entry, reader: Reader, download: Download) -> Manifest:
 def _objects(entry: Entry, reader: Reader, download: Download) -> Iterator[Document]:
     subject = f"manifest {entry.name}"
     if entry.is_url:
-        yield from _objects_in_file(f"{subject}, {entry.source}", download(entry.source, entry.checksum), reader)
+        subject, path = f"{subject}, {entry.source}", download(entry.source, entry.checksum)
+        text = reader.text(subject, path, limits.MANIFEST)
+        yield from _normalized(subject, _documents(subject, text, documents.ObjectLoader))
     elif entry.source:
-        for path in _files(subject, os.path.abspath(reader.place(entry.source))):
-            yield from _objects_in_file(f"{subject}, {path}", path, reader)
+        yield from _objects_in_files(subject, os.path.abspath(reader.place(entry.source)), reader)
     else:
         yield from _normalized(subject, entry.objects)
 
 
-def _files(subject: str, path: str) -> Iterator[str]:
+def _objects_in_files(subject: str, source: str, reader: Reader) -> Iterator[Document]:
+    """Read a file or a folder. The limits of a manifest apply to all its files together."""
+    total_size = total_values = 0
+    try:
+        for path in _files(subject, source, set()):
+            file_subject = f"{subject}, {path}"
+            text = reader.text(file_subject, path, limits.MANIFEST)
+            loaded = _documents(file_subject, text, documents.StrictLoader)
+            size, values = limits.MANIFEST.measure(loaded)
+            total_size += max(size, len(text))
+            total_values += values
+            limits.MANIFEST.check(total_size, total_values)
+            yield from _normalized(file_subject, loaded)
+    except limits.TooLarge as error:
+        action = "Check that this is the right source, and divide it among several entries."
+        raise Refusal([replace(error.problem(CLUSTER, f"{subject}, {source}"), action=action)]) from None
+
+
+def _files(subject: str, path: str, seen: set[str]) -> Iterator[str]:
+    """Yield the manifests below a path. ``seen`` collects what was listed, because links can lead there again."""
     if not os.path.isdir(path):
         yield path
         return
@@ -60,6 +81,13 @@ def _files(subject: str, path: str) -> Iterator[str]:
         names = sorted(name for name in os.listdir(path) if not name.startswith("."))
     except OSError as error:
         raise _invalid(subject, f"{path} ({error.strerror})", "a readable folder", "Correct it.") from None
+    real_folder = os.path.realpath(path)
+    listed = {os.path.join(real_folder, name) for name in names}
+    if listed <= seen:
+        return
+    seen |= listed
+    if len(seen) > limits.NAMES_IN_A_FOLDER:
+        raise limits.TooLarge("too many files", f"at most {limits.NAMES_IN_A_FOLDER:,}")
     for name in names:
         child = os.path.join(path, name)
         if name in ("kustomization.yaml", "kustomization.yml", "Kustomization"):
@@ -68,20 +96,20 @@ def _files(subject: str, path: str) -> Iterator[str]:
             action = "Move it out of the folder, and list it in objects with lookup('template', …) | from_yaml_all."
             raise _invalid(subject, f"the template {child}", "plain manifests", action)
         if name.lower().endswith(_SUFFIXES) or os.path.isdir(child):
-            yield from _files(subject, child)
+            yield from _files(subject, child, seen)
 
 
-def _objects_in_file(subject: str, path: str, reader: Reader) -> Iterator[Document]:
-    text = reader.text(subject, path, limits.MANIFEST)
+def _documents(subject: str, text: str, loader: type[documents.ObjectLoader]) -> list[Any]:
     try:
-        loaded = documents.load(text, limits.MANIFEST, documents.ObjectLoader)
+        return documents.load(text, limits.MANIFEST, loader)
+    except documents.RepeatedKey as error:
+        raise Refusal([error.problem(subject)]) from None
     except limits.TooLarge as error:
         raise Refusal([error.problem(CLUSTER, subject)]) from None
     except ValueError as error:  # it can quote a password that begins with * or !
         line = "".join(re.findall(r" in line \d+$", str(error)))
         action = "Correct the file. Objects need --- between them, and Ansible resolves no template in it."
         raise _invalid(subject, f"a mistake{line}", "YAML or JSON", action) from None
-    return _normalized(subject, loaded)
 
 
 def _normalized(subject: str, loaded: Sequence[Any]) -> Iterator[Document]:

@@ -68,7 +68,12 @@ def read_all(
         try:
             local = os.path.join(bundle, artifacts.manifest(source.place).path) if bundle and source.is_url else ""
             content = fetch(pod_network.Source(local or source.place, source.checksum), folder)
-            loaded = documents.load(content, limits.MANIFEST, documents.ObjectLoader)
+            if documents.is_template(source.place, documents.decoded(content)):
+                raise ValueError("a template (Ansible resolves no template in a manifest)")
+            loader = documents.ObjectLoader if source.is_url else documents.StrictLoader
+            loaded = documents.load(content, limits.MANIFEST, loader)
+        except documents.RepeatedKey as error:
+            problems.append(error.problem(source.place))
         except limits.TooLarge as error:
             problems.append(error.problem(CLUSTER, source.place))
         except (OSError, ValueError, http.client.HTTPException) as error:

@@ -101,6 +101,8 @@ def test_ordinary_input_is_accepted(load):
         (CHART + "installed: false", "absent"),
         (CHART + "password: geheim", "cluster_registry_credentials"),
         (CHART.replace("/web", "/web@sha256:abab"), "checksum"),
+        (CHART + "values: \"{{ lookup('file', 'utf16') | from_yaml }}\"", "cluster_charts: found text in another"),
+        (FILE + "content: \"{{ lookup('file', 'utf16') }}\"", "expected UTF-8"),
         (FILE + "src: lost.yaml", "lost.yaml"),
         (FILE + "src: broken\n  content: geheim", "only one"),
         ("cluster_kubeconfig_path: '~/config # private'", "comment"),
@@ -109,6 +111,7 @@ def test_ordinary_input_is_accepted(load):
 def test_error_names_the_cause(load, tmp_path, text, words):
     (tmp_path / "broken").write_text("a: *geheim")
     (tmp_path / "aliases").write_text(ALIASES)
+    (tmp_path / "utf16").write_text("a: geheim", encoding="utf-16")
     (problem,) = action.input_problems(load(text))
     assert words in str(problem)
     assert "geheim" not in str(problem)

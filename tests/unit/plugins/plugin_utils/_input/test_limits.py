@@ -39,6 +39,9 @@ def read(path: Path) -> tuple[list[Any], str]:
         ("'0o644'", "0o644"),
         ("1e+06", 1_000_000),
         ("[1.0, 1.5, 12e345]", [1, 1.5, "12e345"]),
+        ("[y, N, 'y', !!str n, oN]", [True, False, "y", "n", "oN"]),
+        ("[1e3, 1.5E3, 089, 0_8, 0X1F, -0o17, -.5]", [1000, 1500, 89, 8, 31, -15, -0.5]),
+        ("['089', _1, 0x]", ["089", "_1", "0x"]),
         ("!!binary YQ==", "a"),
         ("[&a 1, *a, &a 2, *a]", [1, 1, 2, 2]),
         ("[&a {b: 1}, {<<: *a, c: 2}]", [{"b": 1}, {"b": 1, "c": 2}]),
@@ -46,6 +49,10 @@ def read(path: Path) -> tuple[list[Any], str]:
 )
 def test_value_is_that_of_kubectl(text: str, value: Any) -> None:
     assert json.dumps(documents.load(f"a: {text}", limits.MANIFEST)) == json.dumps([{"a": value}])
+
+
+def test_key_of_one_letter_stays_text() -> None:
+    assert documents.load("{x: 1, y: 2, n: 3}", limits.MANIFEST) == [{"x": 1, "y": 2, "n": 3}]
 
 
 @pytest.mark.parametrize(

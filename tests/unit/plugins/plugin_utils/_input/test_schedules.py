@@ -25,6 +25,7 @@ def two_hosts(backup=None, renewal=None):
         ("*/6:00", "00/6 instead"),
         ("daily Europe/Berln", "time zone Europe/Berln"),
         ("daily europe/berlin", "time zone europe/berlin"),
+        ("Mon 03:00 CET", "such as Europe/Berlin, instead of CET"),
         ("15 2 * * *", "cron"),
         ("2090-1-1", "single date"),
         *((schedule, schedule) for schedule in ("dayly", "6h", "UTC", "24:00", "Fri..Mon", "*-2-30", "--help")),
@@ -39,7 +40,9 @@ def test_wrong_schedule_is_refused_once(schedule, words):
     assert all(words in str(problem) for problem in problems)
 
 
-@pytest.mark.parametrize("schedule", ["hourly", "*:0/30", "Sat,sunday 3:00", "*-*~1", "00/6:00 Europe/Berlin"])
+@pytest.mark.parametrize(
+    "schedule", ["hourly", "Mon  03:00", "*:0/30", "Sat,sunday 3:00", "*-*~1", "00/6:00 Europe/Berlin"]
+)
 def test_right_schedule_has_no_message(schedule):
     hosts = two_hosts(schedule, schedule)
     assert schedules.has_form(schedule)
@@ -55,6 +58,7 @@ def test_hosts_are_not_asked_without_a_schedule(backup, renewal):
     ("schedule", "is_too_rare"),
     [
         ("yearly", True),
+        ("annually", True),
         ("semiannually UTC", True),
         ("*-03-01 03:00", True),
         ("Mon *-01..03-* 03:00", True),

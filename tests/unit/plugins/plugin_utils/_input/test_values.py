@@ -253,7 +253,7 @@ def test_tables_have_only_variables_that_exist() -> None:
     checked = {name for name, option in variables.OPTIONS.items() if option.form or option.stands_for}
     assert checked <= variables._role_options().keys()
     stood_for = {option.stands_for for option in variables.OPTIONS.values() if option.stands_for}
-    assert {*stood_for, *misspelt_names._KUBESPRAY_NAMES} <= variables.VARIABLES.keys()
+    assert {*stood_for, *misspelt_names._COMMON_NAMES.values()} <= variables.VARIABLES.keys()
 
 
 @pytest.mark.parametrize(
