@@ -15,7 +15,7 @@ from typing import Any
 import inventory_schema
 import yaml
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import local_proxy, variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import kubespray_names, local_proxy, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.declared import index, playbooks
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.declared.kinds import Option, Role, Variable
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.declared.messages.index import CODES
@@ -31,6 +31,7 @@ def files() -> Iterator[tuple[str, str]]:
     """Yield the path and the right content of each generated file."""
     yield with_parts("docs/messages.md", {"codes": code_table()})
     yield with_parts("docs/variables.md", variable_tables())
+    yield with_parts("docs/reference/kubespray.md", {"variables": kubespray_table()})
     for name, role in index.ROLES.items():
         if not (ROOT / "roles" / name).is_dir():
             raise SystemExit(f"There is no folder roles/{name}. Remove the role from {DECLARED}/index.py.")
@@ -66,6 +67,14 @@ def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
 def code_table() -> str:
     rows = [(f"`{name}`", CODES[name].meaning, CODES[name].action) for name in sorted(CODES, key=str.lower)]
     return table(("Code", "Meaning", "What to do"), rows)
+
+
+def kubespray_table() -> str:
+    rows = [
+        (", ".join(f"`{name}`" for name in theirs.split()), f"`{ours}`. {note}" if note else f"`{ours}`")
+        for theirs, ours, note in kubespray_names.TRANSLATIONS
+    ]
+    return table(("kubespray", "kubeadm.ha"), rows)
 
 
 def variable_tables() -> dict[str, str]:

@@ -15,6 +15,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report, some
 
+from .._input import lost_settings
 from .._input.inventory import GROUPS, Inventory
 from . import approval, lease, output, records, result, result_files, run_notes, safeguards
 from .action import refuse
@@ -66,11 +67,14 @@ def check_input(run: Run) -> None:
     """Refuse a run that cannot begin with this inventory and command line, and print the warnings."""
     limit = run.play_hosts if "ansible_limit" in run.variables else None
     refuse(list(records.check(run.record, run.groups, limit, run.variables["ansible_run_tags"])))
+    refuse(list(lost_settings.stray_words(str(run.variables.get(lost_settings.STRAY_WORDS, "")))))
     needs_cluster = bool(run.record.groups)
     if needs_cluster:
         _check_safeguards(run, limit)
         if dead := run.groups.get(records.DEAD):
             Display().display(f"Hosts in the group {records.DEAD}, which this run does not contact: {some(dead)}")
+    else:
+        refuse(list(lost_settings.removed(run.inventory.given_names)))
     if run.record.names_misspelt:
         for line in report(run.inventory.misspelt(unknown=True)):
             output.show(line)
@@ -82,6 +86,7 @@ def _check_safeguards(run: Run, limit: list[str] | None) -> None:
     if limit is not None:
         hosts &= set(limit)
     inventory = Inventory.of_run(sorted(hosts), run.variables, run.templar)
+    refuse(list(lost_settings.removed(inventory.given_names)))
     errors = safeguards.errors(run.name, inventory) if run.changes_cluster else []
     if not run.check_mode:
         refuse(errors)

@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import corefil
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import TYPES, is_address, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads.placement import thousandths
 
-from . import security, subnets
+from . import security, subnets, units
 
 VARIABLE = "cluster_coredns"
 CACHE_ADDRESSES = {4: "169.254.20.10", 6: "fd00:a9fe:140a::10"}
@@ -82,13 +82,26 @@ def _check_zones(subject: str, zones: Any) -> Iterator[Problem]:
         if not is_dns_name(zone):
             expected = "a DNS name in lower case, without a port and without a dot at its end"
             yield invalid_variable(subject, show(zone), expected, "Correct it. For all other names, set forwarders.")
-        elif not isinstance(content, str) or not re.match(r"[a-z][a-z0-9_]*( |$)", " ".join(corefile.words(content))):
-            yield from _check_servers(zone_subject, content if isinstance(content, list) else "another form")
-        elif not corefile.is_body(content):
-            action = "Write only the plugins of the zone, with spaces around each brace."
-            yield invalid_variable(
-                zone_subject, "a brace or a quote without its partner", "the body of a server block", action
-            )
+        elif isinstance(content, list):
+            yield from _check_servers(zone_subject, content)
+        else:
+            yield from _check_body(zone_subject, zone, content)
+
+
+def _check_body(subject: str, zone: str, content: Any) -> Iterator[Problem]:
+    """No message shows the text, because plugins can have a password."""
+    expected = "the body of a server block"
+    first_line = next(iter(corefile.lines(content)), [""]) if isinstance(content, str) else [""]
+    is_plugin = re.fullmatch(r"[a-z][a-z0-9_]*", first_line[0]) is not None
+    if first_line[-1].endswith(("{", "}")) and (not is_plugin or first_line[0] == zone):
+        action = "Write only the plugins, without the name of the zone and the outer braces."
+        yield invalid_variable(subject, "a whole server block", expected, action)
+    elif not is_plugin:
+        action = "Write it like [192.0.2.53, 192.0.2.54], or as lines that each begin with a plugin."
+        yield invalid_variable(subject, "another form", f"a list of name servers, or {expected}", action)
+    elif not corefile.is_body(content):
+        action = "Write only the plugins of the zone, with spaces around each brace."
+        yield invalid_variable(subject, "a brace or a quote without its partner", expected, action)
 
 
 def _check_replicas(subject: str, replicas: Any) -> Iterator[Problem]:
@@ -106,6 +119,9 @@ def _check_resources(subject: str, resources: Any) -> Iterator[Problem]:
         for name, amount in amounts.items():
             if not _is_amount(str(amount)):
                 yield invalid_variable(f"{subject}.{kind}.{name}", show(amount), "an amount such as 100m or 300Mi")
+            elif meant := units.probably_meant(str(name), amount):
+                action = f"Did you mean {meant}?"
+                yield invalid_variable(f"{subject}.{kind}.{name}", show(amount), units.EXPECTED[name], action)
     for name, request in resources.get("requests", {}).items():
         request, limit = str(request), str(resources.get("limits", {}).get(name, ""))
         if _is_amount(request) and _is_amount(limit) and thousandths(request) > thousandths(limit):

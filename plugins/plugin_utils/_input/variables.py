@@ -27,7 +27,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
     show,
 )
 
-from . import advice, limits, misspelt_names, value_formats
+from . import advice, kubespray_names, limits, misspelt_names, value_formats
 from .declared import index
 from .declared.index import OPTIONS, VARIABLES
 from .declared.kinds import Option
@@ -225,6 +225,12 @@ def unresolved(host: str, name: str, error: str, template: str) -> Problem:
     return Problem(host, name, found, "defined names", action, "UndefinedName")
 
 
+def not_utf8(host: str, name: str) -> Problem:
+    """A variable whose template reads a file in another encoding, such as the UTF-16 of PowerShell."""
+    action = "Save the file that its lookup reads as UTF-8."
+    return Problem(host, name, "text in another encoding", "UTF-8", action, "InvalidVariable")
+
+
 def omitted(host: str, name: str) -> Problem:
     """A variable whose template returns ``omit``, which is only for options of modules."""
     action = "To use the default, return an empty text, as with default('')."
@@ -235,7 +241,11 @@ def unknown(host: str, name: str) -> Problem:
     """A variable that begins with ``cluster_``, and that does not exist."""
     # The common prefix would make all names similar.
     own = _usual(name)[len("cluster_") :]
-    near = difflib.get_close_matches(own, [known[len("cluster_") :] for known in VARIABLES], n=1)
+    names = [known[len("cluster_") :] for known in VARIABLES]
+    near = difflib.get_close_matches(own, names, n=1, cutoff=0.8)
+    if not near and (shorter := misspelt_names.within(own, names)):
+        near = [shorter]
+    near = near or difflib.get_close_matches(own, names, n=1)
     same = misspelt_names.safeguard(name) or misspelt_names.other_name(own, all_names())
     same = same or misspelt_names.reworded(own, all_names())
     action = "Look the setting up there. If it is your own variable, name it without cluster_."
@@ -359,22 +369,29 @@ def without_effect(host: str, name: str, given: Collection[str]) -> list[Problem
         name: of any variable.
         given: the names of all variables of this host.
     """
-    known, found = all_names(), "an unknown name"
-    ours = misspelt_names.SET_BY_THE_PLAN.get(name)
-    if not ours and (name in known or name.startswith(("ansible_", "_"))):
+    known = all_names()
+
+    def warning(found: str, action: str) -> list[Problem]:
+        expected = "a variable from docs/variables.md"
+        return [Problem(host, f"variable {name}", found, expected, action, "UnknownVariable")]
+
+    if ours := misspelt_names.SET_BY_THE_PLAN.get(name):
+        return [] if ours in given else warning("a role's variable, which the run overrides", f"Did you mean {ours}?")
+    if name in known or name in _OF_INVENTORIES or name.startswith(("ansible_", "_")):
         return []
-    if name.startswith(ROLES) and name not in known and (of_role := misspelt(host, name)):
+    # Also if ours is set: a mapping such as cluster_configuration can lack this setting.
+    if translation := kubespray_names.BY_NAME.get(name):
+        action = f"Did you mean {translation.ours}? {translation.note}".rstrip()
+        return warning("a name of kubespray, which the run ignores", action)
+    if name.startswith(ROLES) and (of_role := misspelt(host, name)):
         return of_role
-    if ours := ours or misspelt_names.other_name(name, known):
-        ours, found = None if ours in given else ours, "a name that has no effect"
-    else:
-        reworded = misspelt_names.safeguard(name) or misspelt_names.reworded(name, known)
-        ours = misspelt_names.misspelt(name, known) or (None if reworded in given else reworded)
-    if not ours:
-        return [unknown(host, name)] if name.startswith(_OTHERS) and name not in REGISTERED else []
-    expected = "a variable of this collection"
-    action = advice.rename(name, ours) if found == "an unknown name" else f"Did you mean {ours}?"
-    return [Problem(host, f"variable {name}", found, expected, action, "UnknownVariable")]
+    if ours := misspelt_names.other_name(name, known):
+        return [] if ours in given else warning("a name that the run ignores", f"Did you mean {ours}?")
+    reworded = misspelt_names.safeguard(name) or misspelt_names.reworded(name, known)
+    if ours := misspelt_names.misspelt(name, known) or (None if reworded in given else reworded):
+        expected, action = "a variable of this collection", advice.rename(name, ours)
+        return [Problem(host, f"variable {name}", "an unknown name", expected, action, "UnknownVariable")]
+    return [unknown(host, name)] if name.startswith(_OTHERS) and name not in REGISTERED else []
 
 
 def shortened(host: str, name: str) -> list[Problem]:
