@@ -41,8 +41,8 @@
         msg: >-
           {{ inventory_hostname }}: mode of kube-proxy: found a failure with the new configuration, expected working
           Services [ProxyMode]. This node and the ConfigMap have the former one again, and the node reaches a Service.
-          Correct the cause, or set the former mode in the inventory. In both cases, run site.yml again, which gives all
-          nodes the same mode. The cause: {{ ansible_failed_result.msg | default('see above') }}
+          Correct the cause above, or set the former mode in the inventory. In both cases, run site.yml again, which gives all
+          nodes the same mode.
 
 - name: Record that the node works with the new mode
   kubeadm.ha.internal.kube_proxy_mode:

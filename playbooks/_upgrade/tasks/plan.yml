@@ -48,6 +48,7 @@
     endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
     ready: false
     leaders: true
+    timeout_seconds: "{{ 20 if ansible_check_mode else omit }}" # a preview does not wait for a cluster to recover
   delegate_to: "{{ upgrade_made.api_host }}"
   run_once: true
   check_mode: false # it changes nothing

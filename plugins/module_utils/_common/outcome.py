@@ -10,11 +10,12 @@ import socket
 import sys
 from collections.abc import Iterator
 from dataclasses import replace
+from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from . import yaml_library
-from .problems import Failure, Refusal, describe, message
+from . import problem_text, yaml_library
+from .problems import Failure, Refusal, describe, message, without_secrets
 
 NO_CRYPTOGRAPHY = (
     f"cryptography: found none for {sys.executable}, expected the distribution's [MissingPackage]. "
@@ -40,9 +41,20 @@ def reported(module: AnsibleModule) -> Iterator[None]:
     require_yaml(module)
     try:
         yield
-    except Refusal as refusal:
-        # Checks of files leave the name of the host empty.
-        problems = (replace(one, host=one.host or socket.gethostname()) for one in refusal.problems)
-        module.fail_json(msg=describe(problems))
     except (Failure, ValueError, OSError) as error:
-        module.fail_json(msg=message(error))
+        fail(module, error)
+
+
+def fail(module: AnsibleModule, error: Exception | str, **values: Any) -> None:
+    """End the module with an error, as text in ``msg`` and as data in ``problems``. It also returns these values."""
+    if isinstance(error, Refusal):
+        # Checks of files leave the name of the host empty.
+        problems = [replace(one, host=one.host or socket.gethostname()) for one in error.problems]
+        text = describe(problems)
+    else:
+        text = error if isinstance(error, str) else message(error)
+        other_text, problems = problem_text.parse(text)
+        if other_text:  # the data would lack a part of the cause
+            problems = []
+    fields = [{name: without_secrets(str(value)) for name, value in vars(one).items()} for one in problems]
+    module.fail_json(msg=text, problems=fields, **values)

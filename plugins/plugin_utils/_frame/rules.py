@@ -61,7 +61,7 @@ def _unapplied_endpoint(observations: Observations, endpoint: str) -> Iterator[P
 
 
 def likely_causes(observations: Observations) -> Iterator[Problem]:
-    """Find what can explain the failure of a module, whose error is only text and has no code."""
+    """Find what can explain the failure of a module, whose error has only a general code."""
     for host, observation in observations.items():
         if not observation or observation.api_error or not all(member.healthy for member in observation.members):
             yield conflicts.no_api_server([host])

@@ -17,6 +17,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
 
+from . import task_errors
 from .records import Operation
 
 Results = Callable[[str], Mapping[str, Mapping[str, Any]]]
@@ -32,8 +33,7 @@ def work_not_done(name: str, operation: Operation, results: Results) -> Iterator
     for variable, step in operation.goes_on_after.items():
         for host, result in results(variable).items():
             if result.get("failed") or result.get("unreachable"):
-                action = "See the error above, and run the same command again."
-                yield Problem(host, step, "an unfinished step", "a finished one", action, "UnfinishedRun")
+                yield from task_errors.of_result(host, step, result)
 
 
 def message(name: str, problems: Collection[Problem]) -> str:

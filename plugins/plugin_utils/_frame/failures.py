@@ -1,0 +1,118 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Collect the errors of a run from its failed tasks, so that one cause gives one error. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+
+from . import task_errors
+
+# These only say that there is another error.
+_CONSEQUENCES = ("UnfinishedRun", "NeedsAttention")
+# Rescues end the run with these, and leave the cause out. They would see what no_log hides, and miss that of a loop.
+_OF_RESCUES = ("OpenHook", "ProxyMode")
+
+
+@dataclass(frozen=True)
+class FailedTask:
+    """One failure of a task.
+
+    Attributes:
+        host: the host of the play.
+        target: the host on which the task has worked, which differs if it is delegated.
+        name: the name of the task.
+        result: what the task has returned, as callbacks see it.
+        only_reports: it is a task of the module ``fail``, whose message can come from an earlier failure.
+        follows_rescue: an earlier failure of its play was rescued.
+    """
+
+    host: str
+    target: str
+    name: str
+    result: task_errors.Result
+    only_reports: bool = False
+    follows_rescue: bool = False
+
+    @property
+    def problems(self) -> list[Problem]:
+        return task_errors.of_result(self.target, f'task "{self.name}"', self.result)
+
+
+@dataclass(frozen=True)
+class _Handled:
+    """A failure after which the run has gone on. A later task can end the run with its message."""
+
+    host: str
+    message: str
+    problems: list[Problem]
+
+
+class Failures:
+    """The failures of one run."""
+
+    def __init__(self) -> None:
+        self._causes: list[Problem] = []
+        self._consequences: list[Problem] = []
+        self._handled: list[_Handled] = []
+
+    @property
+    def errors(self) -> list[Problem]:
+        """The errors in the order in which they have happened."""
+        return list(dict.fromkeys(self._causes or self._consequences))
+
+    def add_handled(self, task: FailedTask) -> None:
+        """Remember a failure that is ignored or rescued. It is no error of the run."""
+        for item in task_errors.failed_items(task.result):
+            self._handled.append(_Handled(task.host, task_errors.message(item), replace(task, result=item).problems))
+        problems = self._passed_on(task) or task.problems
+        self._handled.append(_Handled(task.host, task_errors.message(task.result), problems))
+
+    def add(self, task: FailedTask, refusals: Sequence[Problem] = ()) -> None:
+        """Add a failure that ends the run for its host.
+
+        Args:
+            task: the failure.
+            refusals: the problems that the task has noted as data. Its message can abridge them.
+        """
+        passed_on = self._passed_on(task)
+        problems = [*refusals, *(one for one in passed_on or task.problems if not _repeats(one, refusals))]
+        # A plan reports the hosts on which an earlier task has failed.
+        reported = {(problem.host, problem.code) for problem in refusals}
+        self._causes = [problem for problem in self._causes if (problem.host, problem.code) not in reported]
+        # After the failure of one host, Ansible can send the other hosts of its batch into the rescue, too.
+        is_bystander = task.only_reports and task.follows_rescue and not passed_on
+        for problem in problems:
+            has_no_cause = is_bystander and problem.code in task_errors.GENERAL_CODES
+            is_consequence = has_no_cause or problem.code in _CONSEQUENCES
+            (self._consequences if is_consequence else self._causes).append(problem)
+
+    def add_consequence(self, problem: Problem) -> None:
+        """Add an error that counts only if no task has failed."""
+        self._consequences.append(problem)
+
+    def _passed_on(self, task: FailedTask) -> list[Problem]:
+        """Return the problems of the earlier failure that this task reports, with the advice that it adds."""
+        if not task.only_reports:
+            return []
+        message = task_errors.message(task.result)
+        of_host = [handled for handled in self._handled if handled.host == task.host]
+        for handled in reversed(self._handled + of_host):
+            if handled.message and message.startswith(handled.message):
+                advice = message.removeprefix(handled.message)
+                *others, last = handled.problems
+                return [*others, replace(last, action=last.action + advice)]
+        verdict = task.problems[0]
+        if verdict.code in _OF_RESCUES and of_host:
+            causes = "; ".join(f"{cause.subject}: {cause.found}" for cause in of_host[-1].problems)
+            return [replace(verdict, found=f"{verdict.found} ({causes})")]
+        return []
+
+
+def _repeats(problem: Problem, refusals: Sequence[Problem]) -> bool:
+    """Return whether a problem from a message is one of these, or a line that stands for many of them."""
+    return any(problem.code == refusal.code or f"[{refusal.code}]" in problem.found for refusal in refusals)
