@@ -48,6 +48,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import (
     run_notes,
     strategy,
     success,
+    task_errors,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import (
     PlanAction,
@@ -131,8 +132,8 @@ def _next_command(run: Run) -> advice.Command | None:
     if run.notes["status"] != "refused":
         return None
     problems = [Problem(**fields) for fields in run.notes.get("errors", ())]
-    if not problems:
-        problems = list(rules.likely_causes(run.observations))
+    if all(problem.code in (*task_errors.GENERAL_CODES, "RequestFailed") for problem in problems):
+        problems += rules.likely_causes(run.observations)
     return advice.after(run.name, problems, run.unfinished_work)
 
 
@@ -161,9 +162,13 @@ def _close(run: Run) -> dict[str, Any]:
     problems = [Problem(**fields) for fields in run.notes.get("left", ())]
     problems += success.work_not_done(run.name, run.record, run.results)
     drift = result.drift(run.notes) if has_only_planned else []
-    note_errors(problems + drift)
+    # The gate sees only the hosts of the cluster. A task can also have failed on another one.
+    failures = [Problem(**fields) for fields in run.notes.get("errors", ())]
+    note_errors(failures + problems + drift)
     run_notes.add(has_ended=True)
-    if has_only_planned:
+    if failures:
+        run_notes.add(status="refused" if has_only_planned or run.notes["status"] == "refused" else "failed")
+    elif has_only_planned:
         run_notes.add(status="planned")
     else:
         run_notes.add(status="incomplete" if problems else "done")

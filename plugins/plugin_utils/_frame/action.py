@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import contextlib
-import re
 from collections.abc import Collection, Iterable, Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
@@ -47,7 +47,7 @@ from .._state.foreign_etcd_data import without_foreign_data
 from .._state.node_registration import without_unissued_certificates
 from .._state.observation import Observation
 from .._subjects.bundle import downloads
-from . import noted_steps, output, run_notes
+from . import noted_steps, output, run_notes, task_errors
 from .plan import UNCHANGED, Plan
 
 # The options of plans for a whole cluster: its hosts, and what ``node_info`` has found on them.
@@ -272,21 +272,11 @@ def module_errors(
 ) -> list[Problem]:
     """Hosts that answer, but on which the module failed, so that its result does not have this value."""
     return [
-        _module_error(host, module, str(look.get("msg") or "").strip())
+        replace(problem, host=host)
         for host, look in looks.items()
         if not look.get("unreachable") and value not in look
+        for problem in task_errors.of_result(host, f"module {module}", look)
     ]
-
-
-def _module_error(host: str, module: str, message: str) -> Problem:
-    """Keep the code and the advice of a module that has explained its failure."""
-    explained = re.fullmatch(r"\S+: ([^\n]+?): found ([^\n]+), expected ([^\n]+) \[(\w+)]\. ([^\n]+)", message)
-    if explained:
-        subject, found, expected, code, action = explained.groups()
-        return Problem(host, subject, found, expected, action, code)
-    action = "Check that Ansible can run modules there as root: python3, become, and free space in /tmp."
-    found = message or "a failure without a message"
-    return Problem(host, f"module {module}", found, "a result", action, "ModuleFailed")
 
 
 def observation(look: Mapping[str, Any] | None) -> Observation | None:

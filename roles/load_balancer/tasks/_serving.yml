@@ -18,6 +18,15 @@
       until: __load_balancer_answer.status == 200
       retries: 30
       delay: 2
+      ignore_errors: true # the next task fails
+
+    - name: Fail if HAProxy has no API server
+      ansible.builtin.fail:
+        msg: >-
+          {{ inventory_hostname }}: HAProxy: found no working API server for a minute
+          ({{ __load_balancer_answer.msg | default('no answer') }}), expected one [EndpointUnreachable]. See
+          `journalctl -u haproxy` on this host, and check that it reaches the control planes. Then run the same command again.
+      when: __load_balancer_answer is failed
 
     - name: Wait until keepalived runs
       kubeadm.ha.service_config:

@@ -85,6 +85,10 @@ CODES = {
         "`--tags` leaves out tasks, but each step needs the steps before it.",
         "Run without `--tags`. To choose hosts, use `--limit`.",
     ),
+    "TaskFailed": Code(
+        "A task has failed for a reason that no check has foreseen. The message names the task, and quotes its error.",
+        "Correct the cause, and run the same command again.",
+    ),
     "UnfinishedRun": Code(
         "A host has failed or has become unreachable during the run.",
         "See the first error of the run. Start the host, and run the same command again.",
