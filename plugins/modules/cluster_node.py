@@ -30,7 +30,7 @@ options:
     choices: [absent]
     default: absent
   timeout_seconds:
-    description: How long to retry if the API server does not answer.
+    description: How long to retry if the API server does not answer, and how long to wait for finalizers.
     type: int
     default: 60
 seealso:
@@ -61,7 +61,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_obstacles
 
 PAUSE_SECONDS = 1.0
 CLUSTER_STATUS = "ClusterStatus"
@@ -92,6 +94,7 @@ class Removal:
     def __init__(self, name: str) -> None:
         self._name = name
         self.node: Document = {}
+        self.has_finalizers = False
         self.diffs: dict[str, Document] = {}
 
     def attempt(self, api: kube_api.KubeApi, *, check_mode: bool) -> None:
@@ -107,6 +110,7 @@ class Removal:
         if node is None:
             return
         self.node = kube_api.describe_node(node)
+        self.has_finalizers = bool(node["metadata"].get("finalizers"))
         self._note(f"node {self._name}", "".join(f"{key}: {value}\n" for key, value in self.node.items()), "")
         if not check_mode:
             api.delete(path)
@@ -137,6 +141,22 @@ class Removal:
         self.diffs[header] = difference(header, before, after)
 
 
+def wait_for_finalizers(name: str, seconds: float) -> None:
+    """Wait until the deleted node is gone.
+
+    Raises:
+        Refusal: finalizers still keep it.
+    """
+    node = wait.result(
+        lambda: kube_api.local_admin().find(f"/api/v1/nodes/{name}"),
+        seconds,
+        PAUSE_SECONDS,
+        done=lambda found: found is None,
+        repeats=lambda error: error.status in (0, 429) or error.status >= 500,
+    )
+    refuse(node_obstacles.finalizers(node) if node else ())
+
+
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
@@ -157,6 +177,8 @@ def main() -> None:
             # The API server does not answer for a moment, or there was another change at the same time.
             repeats=lambda error: error.status in (0, 409, 429) or error.status >= 500,
         )
+        if removal.has_finalizers and not module.check_mode:
+            wait_for_finalizers(options["name"], options["timeout_seconds"])
     diffs = list(removal.diffs.values())
     module.exit_json(changed=bool(diffs), node=removal.node, diff=diffs)
 

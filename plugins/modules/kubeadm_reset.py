@@ -19,6 +19,7 @@ description:
     empties a folder that is a mount point, the file system stays mounted.
   - Connects to no other host. If the rest of the cluster continues to run, remove the host's etcd member and node
     first.
+  - Changes nothing if a file cannot be deleted, such as an immutable one.
   - Completes an interrupted reset.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -99,6 +100,8 @@ import glob
 import os
 import time
 from collections.abc import Callable, Iterator
+from dataclasses import replace
+from socket import gethostname
 
 from ansible.module_utils.basic import AnsibleModule
 
@@ -112,7 +115,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     write_atomic,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import require_yaml
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.yaml_text import Malformed
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, KubeadmFailed, alone
@@ -132,7 +135,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import install
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.node import APPROVER, APPROVER_UNIT
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import copies
-from ansible_collections.kubeadm.ha.plugins.module_utils._system import logind, mounts, systemd
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import logind, mounts, systemd, undeletable
 
 BOOTSTRAP_CONF = f"{constants.KUBERNETES}/bootstrap-kubelet.conf"
 KUBE_VIP = f"{constants.MANIFESTS}/kube-vip.yaml"
@@ -664,6 +667,18 @@ def _unlink(path: str) -> None:
         os.unlink(path)
 
 
+def _check_deletions(changes: list[Change]) -> None:
+    """Refuse before the first change if a file would stay. The subjects of changes name the files and folders.
+
+    Raises:
+        ChangeFailed: there are such files.
+    """
+    subjects = (change.subject.removeprefix("content of ") for change in changes)
+    problems = undeletable.problems((path for path in subjects if path.startswith("/")), skipped={*_kubelet_mounts()})
+    if problems:
+        raise ChangeFailed(describe(replace(problem, host=gethostname()) for problem in problems))
+
+
 def bring_about(reset: Reset, changes: list[Change], attempts: int = 3) -> list[Change]:
     """Apply all changes, and look again, until nothing is left.
 
@@ -714,6 +729,7 @@ def main() -> None:
                 )
             reset = Reset(module, lock)
             changes = reset.changes()
+            _check_deletions(changes)
             if changes and not module.check_mode:
                 changes = bring_about(reset, changes)
     except (ChangeFailed, KubeadmFailed, Malformed, ValueError, OSError) as error:

@@ -22,7 +22,8 @@ extends_documentation_fragment:
 options:
   updates:
     description:
-      - Whether to look for updates of packages. This fetches the lists of packages first, but not in check mode.
+      - Whether to look for updates of packages. This fetches the lists of packages first.
+      - In check mode, apt fetches them into a temporary folder.
     type: bool
     default: false
   timeout_seconds:
@@ -54,6 +55,8 @@ updates:
   sample: [openssl]
 """
 
+import os
+import tempfile
 from dataclasses import replace
 
 from ansible.module_utils.basic import AnsibleModule
@@ -68,8 +71,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD
 
 
-def updates(module: AnsibleModule) -> list[str]:
-    """The packages of this host that have updates.
+def updates(module: AnsibleModule, scratch: str) -> list[str]:
+    """The packages of this host that have updates. ``scratch`` is an empty folder.
 
     Raises:
         ChangeFailed: the host has neither apt nor dnf.
@@ -77,12 +80,13 @@ def updates(module: AnsibleModule) -> list[str]:
     """
     manager = facts.package_manager()
     if manager == "apt":
-        if not module.check_mode:
-            try:
-                apt.run(module, ["apt-get", "update"], module.params["timeout_seconds"])
-            except ChangeFailed as failure:
-                raise Refusal([errors.explain("apt-get update", str(failure), sources.read())]) from failure
-        command, expected, parse = ["apt-get", "--simulate", "--with-new-pkgs", "upgrade"], (0,), reboot.updates_of_apt
+        options = apt.with_copied_lists(scratch) if module.check_mode else []
+        try:
+            apt.run(module, ["apt-get", "update", *options], module.params["timeout_seconds"])
+        except ChangeFailed as failure:
+            raise Refusal([errors.explain("apt-get update", str(failure), sources.read())]) from failure
+        command = ["apt-get", "--simulate", "--with-new-pkgs", "upgrade", *options]
+        expected, parse = (0,), reboot.updates_of_apt
     elif manager == "dnf":
         command, expected, parse = ["dnf", "--quiet", "check-update"], (0, 100), reboot.updates_of_dnf
     else:
@@ -91,7 +95,7 @@ def updates(module: AnsibleModule) -> list[str]:
         )
     code, output, error = module.run_command(command, environ_update=apt.ENVIRONMENT)
     if code not in expected:
-        problem = errors.explain(" ".join(command), error or f"exit code {code}", sources.read())
+        problem = errors.explain(" ".join(command[:4]), error or f"exit code {code}", sources.read())
         raise Refusal([replace(problem, code="CommandFailed")])  # the released code of this error
     found = parse(output)
     # The service of a host with upstream's archive does not run the package's program.
@@ -112,8 +116,10 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    with reported(module):
-        found = updates(module) if module.params["updates"] else []
+    # The lists of apt can be too large for a /tmp in memory.
+    with reported(module), tempfile.TemporaryDirectory(dir="/var/tmp") as scratch:
+        os.chmod(scratch, 0o755)  # apt downloads as a user of its own
+        found = updates(module, scratch) if module.params["updates"] else []
     module.exit_json(changed=False, reasons=reboot.reasons(module.run_command), updates=found)
 
 

@@ -480,6 +480,16 @@ CASES = [
         groups={"control_plane": ["cp1", "cp2", "w2"]},
     ),
     Case(
+        "reboots with wrong times and batches",
+        (
+            "reboot_batch: found '0', expected a number from 1 on, or a percentage such as 20% [InvalidVariable].",
+            "reboot_drain_timeout_seconds: found '-5', expected a whole number of seconds, at least 1",
+            "reboot_timeout_seconds: found '0', expected a whole number of seconds, at least 1 [InvalidVariable].",
+        ),
+        arguments=("-e", "reboot_batch=0 reboot_drain_timeout_seconds=-5 reboot_timeout_seconds=0"),
+        book="playbooks/reboot.yml",
+    ),
+    Case(
         "a removal without a name",
         (
             "cluster: remove_node_name: found nothing, expected a host of the inventory, or a node [MissingVariable].",

@@ -23,6 +23,7 @@ LAYERS = (
     "_self_hosting",
     "_renewal",
     "_coredns",
+    "_boot",
     "_workloads",
     "_inspection",
     "_security",

@@ -76,6 +76,14 @@
   run_once: true
   register: recover_made
 
+- name: Check that the lost nodes can be deleted
+  kubeadm.ha.internal.node_obstacles:
+    leaving: "{{ recover_made.nodes }}"
+    ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+  delegate_to: "{{ recover_made.api_host | default(inventory_hostname, true) }}"
+  run_once: true
+  when: recover_made.nodes is truthy and not recover_made.is_restore
+
 - name: Put the hosts into the groups of their steps
   ansible.builtin.import_tasks: ../../_shared/tasks/groups.yml
   vars:

@@ -81,6 +81,28 @@
     label: "{{ item.key }}"
   changed_when: false # only the inventory in memory changes
 
+- name: Check that the Node object can be deleted
+  kubeadm.ha.internal.node_obstacles:
+    leaving: ["{{ remove_node_planned.node }}"]
+    ignored: "{{ hostvars[groups.remove_node_api_host[0]].cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+  delegate_to: "{{ groups.remove_node_api_host[0] }}"
+  when: groups.remove_node_delete is defined
+
+- name: Check that the host can be reset
+  kubeadm.ha.kubeadm_reset:
+    cluster_id: "{{ remove_node_planned.cluster_id }}"
+    cri_socket: >-
+      {{ hostvars[remove_node_planned.host].cluster_container_runtime | default('containerd', true)
+      | kubeadm.ha.cri_socket(hostvars[remove_node_planned.host].cluster_kubernetes_version,
+      hostvars[remove_node_planned.host].cluster_cri_socket | default(none, true)) }}
+    etcd_data_dir: "" # the module finds the folder of a member in its manifest
+    load_balancer: "{{ remove_node_planned.balances }}"
+  delegate_to: "{{ remove_node_planned.host | default('localhost', true) }}"
+  check_mode: true
+  diff: false
+  changed_when: false
+  when: remove_node_planned.contacted
+
 - name: Find out what the removal would do to applications
   kubeadm.ha.drain_plan:
     operation: remove_node

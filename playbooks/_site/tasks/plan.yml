@@ -8,3 +8,11 @@
   ansible.builtin.import_tasks: decide.yml
   vars:
     __site_mode: build
+
+- name: Check that the nodes of the joining hosts can register
+  kubeadm.ha.internal.node_obstacles:
+    joining: "{{ groups.plan_join | map('extract', cluster_plan_made.hosts, 'node_name') }}"
+    ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+  delegate_to: "{{ cluster_plan_made.api_host | default(inventory_hostname, true) }}"
+  run_once: true
+  when: groups.plan_join is defined and groups.plan_initialise is not defined

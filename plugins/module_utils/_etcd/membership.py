@@ -243,6 +243,21 @@ def recovered(members: Iterable[Member]) -> list[Member]:
     return [replace(member, healthy=member.started) for member in members]
 
 
+def left_over(learner: Member, host: str) -> Problem:
+    """A learner whose join has not ended. etcd admits no other member beside it."""
+    action = "Unless its host is joining now, run recover.yml -e recover_apply=true, which removes it."
+    if learner.healthy:
+        action = "Run site.yml for its host, which completes the join. Or remove it with remove_node.yml."
+    return Problem(
+        host=host,
+        subject=f"etcd member {title(learner)} at {', '.join(learner.peer_urls)}",
+        found=state(learner),
+        expected="only voters, because no member can join beside a learner",
+        action=action,
+        code="EtcdLearner",
+    )
+
+
 def passes(change: Change, members: Collection[Member]) -> bool:
     """Whether a problem with this change can end by itself, because learners start and become voters."""
     return isinstance(change, Promote) or (
@@ -266,14 +281,14 @@ def _addition_problem(change: Add, members: Collection[Member], host: str) -> Pr
     taken = _taken(change.peer_urls, members, host)
     if taken:
         return taken
-    learners = sorted(title(member) for member in members if member.learner)
+    learners = sorted(f"{title(member)} at {', '.join(member.peer_urls)}" for member in members if member.learner)
     if learners:
         return Problem(
             host=host,
             subject="etcd members",
             found=f"the learner {', '.join(learners)}",
             expected="no learner before an addition",
-            action="Wait until it is a voter, or remove it.",
+            action="Wait until it is a voter. If its host is gone, run recover.yml, which removes it.",
             code="EtcdLearner",
         )
     if change.learner:

@@ -41,7 +41,11 @@ def of_members(
         for member in members
     }
     problems = []
+    silent_learners = {member.name: member for member in members if member.learner and not member.healthy}
     for name in sorted({*names} - {*healthy_voters(members)}):
+        if name in silent_learners:
+            problems.append(membership.left_over(silent_learners[name], name or CLUSTER))
+            continue
         host, found = name or CLUSTER, states.get(name, "no such member")
         action = f"See etcd's log. If it has just restarted, wait a minute. Otherwise, run {repair_of(host)}."
         problems.append(Problem(host, "etcd member", found, "a healthy voter", action, "EtcdMemberUnhealthy"))

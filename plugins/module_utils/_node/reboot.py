@@ -38,7 +38,7 @@ def reasons(run: Runner) -> list[str]:
     if os.path.exists(REQUIRED):
         packages = sorted({*(read_text(REQUIRED_BY) or "").split()})
         found.append(f"{REQUIRED}{f' ({some(packages)})' if packages else ''}")
-    kernel = newer_kernel(os.uname().release, _installed_kernels())
+    kernel = newer_kernel(os.uname().release, installed_kernels())
     if kernel:
         found.append(f"kernel {kernel} instead of {os.uname().release}")
     running, installed = _output(run, "systemctl", "show", "--property=Version", "--value"), _systemd(run)
@@ -80,10 +80,11 @@ def major_upgrades(updates: Mapping[str, str], containerd: str) -> dict[str, str
     return {name: release for name, release in releases.items() if major and release.partition(".")[0] != major}
 
 
-def _installed_kernels() -> list[str]:
+def installed_kernels(pattern: str = "") -> list[str]:
     """The kernels that were installed since the boot. The boot loader may have a reason to skip an older one."""
     booted = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME)
-    return [path.partition("vmlinuz-")[2] for path in glob.glob(KERNELS) if os.stat(path).st_ctime > booted]
+    paths = glob.glob(pattern or KERNELS)
+    return [path.partition("vmlinuz-")[2] for path in paths if os.stat(path).st_ctime > booted]
 
 
 def _numbers(version: str) -> list[int]:

@@ -9,6 +9,7 @@ import fnmatch
 import glob
 import os
 import re
+import shutil
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -23,6 +24,7 @@ if TYPE_CHECKING:  # the program for backups imports this file without Ansible
 
 KEYRINGS = "/etc/apt/keyrings"
 SOURCES = "/etc/apt/sources.list.d"
+LISTS = "/var/lib/apt/lists"
 PREFERENCES = "/etc/apt/preferences.d"
 # dpkg keeps its unfinished operations in this folder, in files with numbers as names. While there are any, apt does not
 # work (dpkg(1); debSystem::CheckUpdates in apt).
@@ -143,6 +145,16 @@ def apart(folder: str) -> list[str]:
     settings += [f"Dir::Etc::{name}={folder}/lists/partial" for name in ("sourceparts", "preferencesparts")]
     settings += ["Dir::Etc::preferences=/dev/null", "APT::Default-Release=", "APT::Sandbox::User=root"]
     settings += [f"Dir::Cache::archives={folder}/archives", "Dir::Cache::pkgcache=", "Dir::Cache::srcpkgcache="]
+    return [f"--config-file={folder}/hooks.conf", *(f"--option={one}" for one in settings)]
+
+
+def with_copied_lists(folder: str) -> list[str]:
+    """The options with which apt uses the host's sources, but a copy of its lists in this folder."""
+    os.makedirs(f"{folder}/lists/partial")
+    for path in filter(os.path.isfile, glob.glob(f"{LISTS}/*_*")):
+        shutil.copy2(path, f"{folder}/lists")
+    write_atomic(f"{folder}/hooks.conf", NO_HOOKS.encode(), 0o644)
+    settings = [f"Dir::State::lists={folder}/lists", "Dir::Cache::pkgcache=", "Dir::Cache::srcpkgcache="]
     return [f"--config-file={folder}/hooks.conf", *(f"--option={one}" for one in settings)]
 
 

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Tables of nftables, sets of ipset and entries of IPVS. Many hosts lack the programs for them.
 
-The numbers are those of the kernel's headers netlink.h, genetlink.h, nf_tables.h, ip_set.h and ip_vs.h.
+The numbers are those of the kernel's headers netlink.h, genetlink.h, if_addr.h, nf_tables.h, ip_set.h and ip_vs.h.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import functools
+import ipaddress
 import os
 import socket
 import struct
@@ -26,6 +27,7 @@ _ERROR, _DONE, _BATCH_BEGIN, _BATCH_END = 2, 3, 16, 17
 _NFTABLES, _GET_TABLE, _DELETE_TABLE = 10, 0xA01, 0xA02
 _DESTROY_SET, _LIST_SETS, _SET_PROTOCOL, _ONLY_NAMES = 0x603, 0x607, {1: b"\6"}, {0x4006: struct.pack("!I", 2)}
 _CONTROL, _GET_FAMILY, _DELETE_SERVICE, _GET_SERVICE = 16, 3, 3, 4
+_ROUTE, _GET_ADDRESS, _ADDRESS, _LOCAL_ADDRESS, _ADDRESS_TIMES = 0, 22, 1, 2, 6
 _PROTOCOLS = {6: "TCP", 17: "UDP", 132: "SCTP"}
 
 
@@ -70,10 +72,21 @@ def virtual_servers() -> dict[VirtualServer, Delete]:
     return deleters
 
 
-def _query(protocol: int, request: bytes) -> list[Attributes]:
+def address_times() -> dict[str, float]:
+    """Map each IP address to when it was added, in seconds since the start of the kernel. ``ip`` does not show it."""
+    times = {}
+    for attributes in _query(_ROUTE, _message(_GET_ADDRESS, _DUMP, bytes(8), {}), header_bytes=8):
+        packed = attributes.get(_LOCAL_ADDRESS) or attributes.get(_ADDRESS, b"")
+        if len(packed) in (4, 16) and _ADDRESS_TIMES in attributes:
+            _preferred, _valid, created, _updated = struct.unpack("=4I", attributes[_ADDRESS_TIMES])
+            times[str(ipaddress.ip_address(packed))] = created / 100
+    return times
+
+
+def _query(protocol: int, request: bytes, header_bytes: int = 4) -> list[Attributes]:
     """Return the kernel's answers; none if it lacks the feature."""
     try:
-        return [*_answers(protocol, request)]
+        return [*_answers(protocol, request, header_bytes)]
     except OSError as error:
         if error.errno in (errno.ENOENT, errno.EINVAL, errno.EOPNOTSUPP, errno.EPROTONOSUPPORT):
             return []
@@ -85,7 +98,7 @@ def _delete(protocol: int, request: bytes) -> None:
         list(_answers(protocol, request))
 
 
-def _answers(protocol: int, request: bytes) -> Iterator[Attributes]:
+def _answers(protocol: int, request: bytes, header_bytes: int = 4) -> Iterator[Attributes]:
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, protocol) as kernel:
         kernel.settimeout(30)
         kernel.send(request)
@@ -96,7 +109,7 @@ def _answers(protocol: int, request: bytes) -> Iterator[Attributes]:
                 if code := -struct.unpack_from("=i", data, 16)[0]:
                     raise OSError(code, os.strerror(code))
                 return
-            yield _parsed(data[20:length])
+            yield _parsed(data[16 + header_bytes : length])
             data = data[length + -length % 4 :]
 
 

@@ -13,7 +13,6 @@ an annotation of the node says. The next run deals with such a node before it ta
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import groupby
@@ -23,6 +22,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 
 from .._health.finding import State
 from .._input.hooks import AFTER, BEFORE
+from .._input.value_formats import BATCH, HOST_COUNT
 from .._state import unfinished
 from .._state.observation import Observation
 
@@ -52,6 +52,10 @@ class DrainOrder:
     begun: list[str] = field(default_factory=list)
     refusals: list[Problem] = field(default_factory=list)
     warnings: list[Problem] = field(default_factory=list)
+
+    def hosts(self) -> list[str]:
+        """Return the hosts of this run, in the order in which they go down."""
+        return [host for kind in KINDS for batch in self.batches[kind] for host in batch]
 
     def lines(self) -> list[str]:
         """Return the lines that describe this order in the printed plan."""
@@ -87,10 +91,10 @@ def check(operation: str, batch: str, max_nodes: str) -> list[Problem]:
         return Problem(CLUSTER, f"{operation}_{name}", repr(value), expected, "Correct it.", "InvalidVariable")
 
     problems = []
-    if not re.fullmatch(r"[1-9][0-9]*|([1-9][0-9]?|100)%", batch):
-        problems.append(invalid("batch", batch, "a number from 1 on, or a percentage such as 20%"))
-    if not re.fullmatch(r"([1-9][0-9]*)?", max_nodes):
-        problems.append(invalid("max_nodes", max_nodes, "a number from 1 on"))
+    if not BATCH.accepts(batch):
+        problems.append(invalid("batch", batch, BATCH.expected))
+    if max_nodes and not HOST_COUNT.accepts(max_nodes):
+        problems.append(invalid("max_nodes", max_nodes, HOST_COUNT.expected))
     return problems
 
 

@@ -90,6 +90,12 @@ def _is_host(value: Any) -> bool:
 
 
 PORT = _number(1, 65535)
+TIMEOUT = Type("a whole number of seconds, at least 1", _number(1, 2**31 - 1).accepts)
+BATCH = Type(
+    "a number from 1 on, or a percentage such as 20%",
+    lambda value: re.fullmatch(r"[1-9][0-9]*|([1-9][0-9]?|100)%", str(value)) is not None,
+)
+HOST_COUNT = Type("a number from 1 on", lambda value: re.fullmatch(r"[1-9][0-9]*", str(value)) is not None)
 IMAGE = Type("an image such as registry.example.com/name:1.0", like(re.compile(r"[\w\[][\w.:/@\[\]-]*", re.ASCII)))
 NODE_NAME = Type("lower case letters, digits, hyphens and dots", lambda value: is_node_name(str(value)))
 LIST = Type("a list", lambda value: isinstance(value, (list, tuple)), action="Write a list, even for one item.")

@@ -19,7 +19,7 @@ from ..._health.finding import State
 from ..._health.restart_advice import without_harm
 from ..._input.wanted import Wanted
 from ..._state import conflicts, etcd_views
-from ..._state.findings import FAIL, WARN, each
+from ..._state.findings import FAIL, WARN, Finding, each
 from ..._state.observation import Observation
 
 
@@ -34,6 +34,7 @@ class Ask:
         batch: how many workers are rebooted at once, a number or a percentage.
         max_nodes: after how many hosts the run ends; empty for all.
         balancers: also reboot the hosts that are only load balancers.
+        losses: what the hosts have now, and their boot does not bring back.
     """
 
     reasons: Mapping[str, Sequence[str]] = field(default_factory=dict)
@@ -42,6 +43,7 @@ class Ask:
     batch: str = "1"
     max_nodes: str = ""
     balancers: bool = True
+    losses: Sequence[Finding] = ()
 
 
 @dataclass
@@ -83,6 +85,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
             made.hosts[host] = "; ".join(why) or "forced"
     made.postpones = force and bool(ask.max_nodes)
     rolling.take_turns(made, state, made.hosts, ask.batch, ask.max_nodes)
+    made.hosts = {host: made.hosts[host] for host in made.order.hosts() or made.hosts}
     if ask.balancers:
         _check_balancers(made, state)
     # An interrupted run has rebooted these hosts. This run waits for them before it takes down the next one.
@@ -103,7 +106,8 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     drained = {looks[host].node_name for host in made.hosts}
     rolling.check_budgets(made, cluster, drained, wanted.needs)
     made.refusals += conflicts.etcd_alarms(members) if made.hosts else []
-    found = each(FAIL, health.problems(state, [drift.stray_manifests, *restarts.HOST_CHECKS], made.hosts))
+    found = [*each(FAIL, health.problems(state, [drift.stray_manifests, *restarts.HOST_CHECKS], made.hosts))]
+    found += _losses(made, wanted, ask.losses, found)
     surprises = [one for one in restarts.next_start.function(state) if one.problem.host in made.hosts]
     surprises += each(WARN, health.problems(state, [drift.cgroup_drivers], made.hosts))
     rolling.look_first(made, state, without_harm([*found, *surprises]), drained & cluster.nodes.keys())
@@ -114,6 +118,18 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         made.refusals += rolling.unhealthy_members(state, starting) + etcd_views.broken_links(looks, made.hosts)
         made.refusals += rolling.missing_control_planes(made, state)
     return made
+
+
+def _losses(made: Reboot, wanted: Wanted, losses: Sequence[Finding], known: Sequence[Finding]) -> list[Finding]:
+    """The losses of the hosts that reboot, without those that the checks of the health report have found."""
+    reported = {(finding.problem.host, finding.problem.subject) for finding in known}
+    if wanted.virtual_ip:  # it moves to another host
+        reported |= {(host, wanted.virtual_ip.address) for host in made.hosts}
+    return [
+        loss
+        for loss in losses
+        if loss.problem.host in made.hosts and (loss.problem.host, loss.problem.subject) not in reported
+    ]
 
 
 def _stopped_api_servers(made: Reboot, state: State) -> list[Problem]:

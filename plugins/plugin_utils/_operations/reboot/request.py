@@ -7,22 +7,26 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import verdict
+
 from ..._frame.action import CLUSTER_OPTIONS, cluster_state, module_errors, registered
 from ..._health.finding import State
 from ..._input import hooks
 from ..._input.inventory import Inventory
+from ..._state.findings import Finding
 from .reboot import Ask
 
 OPTIONS: dict[str, Any] = {
     **CLUSTER_OPTIONS,
     "observation": {"type": "str", "required": True},
     "info": {"type": "str", "required": True},  # the variable in which each host has the result of reboot_info
+    "next_boot": {"type": "str", "required": True},  # the same for next_boot, which only some hosts run
     "force": {"type": "bool", "default": False},
     "batch": {"type": "str"},
     "max_nodes": {"type": "str"},
@@ -53,16 +57,19 @@ def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Temp
     """
     inventory = Inventory(options, task_vars, templar)
     needs = registered({"scope": options["scope"], "observation": options["info"]}, task_vars)
+    boots = registered({"scope": options["scope"], "observation": options["next_boot"]}, task_vars)
+    boots = {host: result for host, result in boots.items() if not result.get("skipped")}
     hook_files, problems = hooks.read(inventory, options["scope"], loader)
-    problems += module_errors(needs, "reboot_info", "reasons")
+    problems += module_errors(needs, "reboot_info", "reasons") + module_errors(boots, "next_boot", "findings")
     wanted, seen = cluster_state(inventory, options, task_vars, problems)
     # Such a host may need a reboot, so it counts as one that has not answered at all.
-    seen |= {host: None for host, result in needs.items() if result.get("unreachable")}
+    seen |= {host: None for host, result in (*needs.items(), *boots.items()) if result.get("unreachable")}
     return Request(
         state=State(wanted, seen),
         options=Ask(
             reasons={host: result.get("reasons", []) for host, result in needs.items()},
             updates={host: result.get("updates", []) for host, result in needs.items()},
+            losses=[_finding(host, record) for host, result in boots.items() for record in result.get("findings", ())],
             force=options["force"],
             batch=options["batch"] or "1",
             max_nodes=options["max_nodes"] or "",
@@ -71,3 +78,7 @@ def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Temp
         hooks=hook_files,
         now=time.time(),
     )
+
+
+def _finding(host: str, record: Mapping[str, str]) -> Finding:
+    return Finding(record["status"], replace(verdict.problem_of(record), host=host))

@@ -9,6 +9,7 @@ only if neither it nor its etcd member answers, and its node is not Ready.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -981,7 +982,7 @@ def _other_findings(made: Recovery) -> list[Finding]:
     """The findings that the rest of the diagnosis does not show. With a reason to refuse, much is unknown."""
     shown = {(one.host, one.code) for one in (*made.refusals, *made.warnings)}
     return [
-        one
+        _left_to_repair(one) if made.after else one
         for one in made.findings
         if one.problem.host not in made.skipped_hosts
         and (one.problem.host, one.problem.code) not in shown
@@ -989,6 +990,12 @@ def _other_findings(made: Recovery) -> list[Finding]:
         and not ("recover.yml" in one.problem.action and (made.cases or made.refusals))
         and not (one.status == UNKNOWN and (made.refusals or made.restores))
     ]
+
+
+def _left_to_repair(finding: Finding) -> Finding:
+    """A repair ends with site.yml, so the user does not have to run it."""
+    action = re.sub(r"\bRun site\.yml(?=[.,])", "The repair runs site.yml", finding.problem.action)
+    return replace(finding, problem=replace(finding.problem, action=action))
 
 
 def text(wanted: Wanted, made: Recovery, *, apply: bool = True, restore: Sequence[str] = ()) -> str:

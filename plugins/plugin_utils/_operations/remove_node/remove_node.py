@@ -647,6 +647,8 @@ def _describe_follow_up(removal: Removal, request: Request, reached: Observation
             else "kubeadm reset on it"
         )
         what = f"{target.title} was not reset. When it is back, run {reset}."
+        if target.lives and not target.host:
+            what = f"{target.title} still runs, and was not reset. Delete the machine, or run {reset}."
         if target.role != ETCD_HOST:
             name = advice.extra_variable("remove_node_name", target.title)
             what += f" If its node exists again, also run remove_node.yml {name}."

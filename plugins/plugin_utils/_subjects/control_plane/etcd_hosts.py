@@ -370,6 +370,8 @@ def _extend(decision: Decision, wanted: Wanted, looks: Mapping[str, Observation]
         problem = None if own[host] else membership.problem(change, later, host)
         if problem and not membership.passes(change, later):
             decision.refusals.append(problem)
+    if any(own[host] is None for host in adding):
+        decision.refusals += [membership.left_over(one, CLUSTER) for one in later if one.learner]
     urls = {url for member in members for url in member.client_urls}
     unpublished = {host for host, member in own.items() if member and not member.started}
     decision.endpoints = sorted(urls | {decision.places[host].client_url for host in unpublished | set(adding)})

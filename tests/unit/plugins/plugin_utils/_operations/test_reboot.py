@@ -11,6 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.virtual_ip import VirtualIp
@@ -18,6 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wa
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot.plan import plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot.request import Request
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.findings import FAIL, Finding
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import Observation
 
 CONTROL_PLANES, WORKERS, ETCD = ("cp1", "cp2", "cp3"), ("w1", "w2"), ("etcd1", "etcd2", "etcd3")
@@ -201,3 +203,17 @@ def test_load_balancer_without_a_successor_needs_consent(names, address):
 def test_load_balancer_that_does_not_answer_may_need_a_reboot():
     made = with_balancers(("lb1", "lb2"), reboot.Ask(), silent=["lb2"])
     assert [(problem.host, problem.code) for problem in made.refusals] == [("lb2", "Unreachable")]
+
+
+def test_plan_lists_the_hosts_in_the_order_of_the_run():
+    state = state_of()
+    seen = {**state.seen, "cp1": replace(state.seen["cp1"], virtual_ip={"has_address": True})}
+    made = reboot.decide(state.wanted, seen, reboot.Ask(force=True))
+    assert [line.split()[0] for line in reboot.text(made).splitlines()[1:6]] == ["cp2", "cp3", "cp1", "w1", "w2"]
+
+
+@pytest.mark.parametrize(("rebooted", "codes"), [("w1", ["MountAtBoot"]), ("w2", [])])
+def test_loss_at_boot_stops_only_the_reboot_of_its_host(rebooted, codes):
+    loss = Finding(FAIL, Problem("w1", "/var/lib/kubelet", "a mount", "none", "Correct it.", "MountAtBoot"))
+    _wanted, made = decide(reboot.Ask(reasons={rebooted: ["a kernel"]}, losses=[loss]))
+    assert [problem.code for problem in made.refusals] == codes

@@ -21,6 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover, triage
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.findings import FAIL, Finding
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import (
     Damaged,
     Failed,
@@ -765,3 +766,14 @@ def test_rejected_flags_stop_a_restore() -> None:
     assert codes(triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))) == set()
     seen["cp3"] = dataclasses.replace(look, control_plane={"rejected": {"kube-apiserver": "unknown flag: --x"}})
     assert codes(triage.diagnose(cluster.wanted(), seen, recover.Ask(confirm=ID))) == {"UnsupportedSetting"}
+
+
+def test_diagnosis_does_not_advise_what_the_repair_runs_itself() -> None:
+    cluster = built()
+    cluster.leave_unstarted(learner=True)
+    made = triage.diagnose(cluster.wanted(), cluster.looks(), recover.Ask())
+    made.findings = [
+        Finding(FAIL, Problem("cp1", "servers of HAProxy", "none", "three", "Run site.yml.", "LoadBalancer"))
+    ]
+    (line,) = (line for line in recover.text(cluster.wanted(), made).splitlines() if "HAProxy" in line)
+    assert line.endswith("The repair runs site.yml.")

@@ -563,3 +563,10 @@ def test_local_backup_goes_to_a_control_plane_that_stays():
     assert removal.values["steps"][0] == "cp1: copy its newest local backup to cp2, unless cp2 has a newer one"
     assert "remove_node_hand_over" in removal.groups["cp1"]
     assert removed(asked("cp1")).heir == ""
+
+
+def test_running_node_outside_the_inventory_is_not_said_to_be_away() -> None:
+    hosts = {name: listed for name, listed in inventory().items() if name != "w1"}
+    (advice,) = removed(asked("w1", hosts=hosts)).afterwards
+    assert "w1 still runs" in advice
+    assert "kubeadm reset" in advice

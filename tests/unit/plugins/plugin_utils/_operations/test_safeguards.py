@@ -103,7 +103,6 @@ def test_each_wrong_type_is_named(value, converted_to):
 @pytest.mark.parametrize("role", ["reboot", "upgrade", "recover"])
 def test_wrong_type_on_one_host_is_an_error_for_the_roles_that_ansible_does_not_validate(role):
     names = {name for name in NAMES if name.startswith(f"{role}_") and type_of(name) in ("bool", "int", "list")}
-    names -= {f"{role}_drain_timeout_seconds"}  # the plan checks it
     inventory = load(w1={name: {"a": "b"} for name in names})
     assert names
     assert names <= {problem.subject for problem in inventory.problems if problem.code == "InvalidVariable"}

@@ -534,6 +534,19 @@ def test_learner_without_data_joins_again() -> None:
     assert actions(made)["etcd4"] == phases.ADD
 
 
+def test_learner_of_another_machine_stops_an_addition() -> None:
+    etcd = built()
+    etcd.grow()
+    learner = Member("77", "", ("https://192.0.2.99:2380",), (), learner=True)
+    seen = {
+        host: dataclasses.replace(look, members=(*look.members, learner)) if look and look.members else look
+        for host, look in looks(etcd).items()
+    }
+    (problem,) = decide(etcd, seen).refusals
+    assert problem.code == "EtcdLearner"
+    assert "192.0.2.99" in problem.subject
+
+
 def test_data_of_another_cluster_is_an_error() -> None:
     etcd = built()
     etcd.grow()
