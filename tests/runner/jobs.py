@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from .results import Result, read_report
@@ -55,6 +55,12 @@ def job_for(name: str, marks: str = "") -> Job:
         folders = [str(TESTS.resolve() / "lab/bytecode"), os.environ.get("PYTHONPATH")]
         return Job(name, command, {"PYTHONPATH": os.pathsep.join(filter(None, folders))})
     return Job(name, command)
+
+
+def with_newest_ansible(job: Job) -> Job:
+    """Return the job in the environment that `make newest-ansible` installs."""
+    path = os.pathsep.join([os.path.abspath(".venv/ansible-newest/bin"), os.environ["PATH"]])
+    return replace(job, name=f"{job.name}-newest-ansible", variables={**job.variables, "PATH": path})
 
 
 class _Started:

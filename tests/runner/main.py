@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import functools
+import itertools
 import os
 import signal
 import sys
@@ -13,9 +14,19 @@ from pathlib import Path
 
 from passed import Digests
 
-from .jobs import Job, job_for, make, pytest_command, run
+from .jobs import Job, job_for, make, pytest_command, run, with_newest_ansible
 from .results import Result, print_summary, recall, remember
-from .selection import CHECKS, CLUSTER_FILES_OF_CI, SUITES_WITHOUT_HOSTS, TESTS, UsageError, part_of, select, suite_of
+from .selection import (
+    CHECKS,
+    CLUSTER_FILES_OF_CI,
+    FILES_WITH_NEWEST_ANSIBLE,
+    SUITES_WITHOUT_HOSTS,
+    TESTS,
+    UsageError,
+    part_of,
+    select,
+    suite_of,
+)
 
 MARKS_OF_CI = "not on_demand"
 PREPARATIONS = {**dict.fromkeys(SUITES_WITHOUT_HOSTS, "lab-build"), "release": "release-tools"}
@@ -81,7 +92,9 @@ def _files_of_ci() -> list[str]:
 
 
 def _run_ci(files: list[str]) -> Iterator[Result]:
-    checks = run([job_for(name, MARKS_OF_CI) for name in CHECKS], at_once=2)
+    tries_newest = not os.environ.get("ANSIBLE_CORE")
+    installations = [make("newest-ansible")] if tries_newest else []
+    checks = run([*installations, *(job_for(name, MARKS_OF_CI) for name in CHECKS)], at_once=2)
     yield from checks
     if any(result.failed for result in checks):
         return
@@ -89,9 +102,15 @@ def _run_ci(files: list[str]) -> Iterator[Result]:
     yield build
     if build.failed:
         return
-    yield from run([job_for(name, MARKS_OF_CI) for name in (*SUITES_WITHOUT_HOSTS, "sanity", "docs")], at_once=2)
+    jobs = [job_for(name, MARKS_OF_CI) for name in (*SUITES_WITHOUT_HOSTS, "sanity", "docs")]
+    if tries_newest:
+        jobs.insert(0, with_newest_ansible(Job("unit", pytest_command(["unit"], MARKS_OF_CI), {"UNIT_EXAMPLES": "1"})))
+    yield from run(jobs, at_once=2)
     # Nothing runs beside the clusters, because etcd loses its leader on a busy machine.
-    yield from run([Job("clusters", pytest_command(files, MARKS_OF_CI), files=files)])
+    for is_newest, group in itertools.groupby(files, lambda file: tries_newest and file in FILES_WITH_NEWEST_ANSIBLE):
+        together = list(group)
+        job = Job("clusters", pytest_command(together, MARKS_OF_CI), files=together)
+        yield from run([with_newest_ansible(job) if is_newest else job])
 
 
 def _run_all(names: list[str], only_lists: bool) -> Iterator[Result]:

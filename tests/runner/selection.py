@@ -11,12 +11,13 @@ TESTS = Path("tests")
 
 CHECKS = ["unit", "lint", "types"]
 SUITES_WITHOUT_HOSTS = ["etcd", "kubeadm", "integration"]
+# They share a saved cluster, which counts only for the version of Ansible that has built it.
+FILES_WITH_NEWEST_ANSIBLE = ["external/test_build.py", "external/test_failover.py"]
 CLUSTER_FILES_OF_CI = [
     "e2e/test_build.py",
     "operations/test_total_loss.py",
-    "external/test_build.py",
-    "external/test_failover.py",
     "operations/test_upgrade.py",
+    *FILES_WITH_NEWEST_ANSIBLE,
 ]
 
 UNDIVIDED = [*CHECKS, *SUITES_WITHOUT_HOSTS, "docs", "sanity"]

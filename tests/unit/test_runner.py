@@ -15,11 +15,12 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
-CLUSTER_FILES = runpy.run_path(str(ROOT / "tests/runner/selection.py"))["CLUSTER_FILES_OF_CI"]
+SELECTION = runpy.run_path(str(ROOT / "tests/runner/selection.py"))
+CLUSTER_FILES, NEWEST_FILES = SELECTION["CLUSTER_FILES_OF_CI"], SELECTION["FILES_WITH_NEWEST_ANSIBLE"]
 WITHOUT_HOSTS = ["etcd/test_a.py", "kubeadm/test_a.py", "integration/test_a.py"]
 UNIT, FIRST, SECOND, RELEASE = "unit/test_a.py", "backup/test_a.py", "backup/test_b.py", "release/test_a.py"
 FILES = [UNIT, *WITHOUT_HOSTS, *CLUSTER_FILES, FIRST, SECOND, RELEASE]
-CHECKS = {UNIT, "lint", "types"}
+CHECKS = {UNIT, "lint", "types", "newest-ansible"}
 
 TEST = """
 import atexit, os, pathlib, signal, time, pytest
@@ -36,7 +37,7 @@ report = pathlib.Path(sys.argv[1].partition("=")[2])
 report.write_text('<testsuites><testsuite><testcase name="a"/></testsuite></testsuites>')
 """
 MAKEFILE = """
-lint types docs lab-build release-tools:
+lint types docs lab-build release-tools newest-ansible:
 \t@echo $@ >>.cache/ran; test $@ != "$(FAILING)"
 """
 
@@ -108,21 +109,39 @@ def test_ci_runs_checks_then_suites_without_hosts_then_clusters_without_the_cach
     tests = dict.fromkeys(WITHOUT_HOSTS, "assert os.environ['PYTHONPATH'].endswith('tests/lab/bytecode')")
     tests |= dict.fromkeys(CLUSTER_FILES, "assert not {'PYTHONPATH', 'LAB_BYTECODE'} & set(os.environ)")
     done = run(clone, tests=tests)
-    assert done.end == (0, f"{8 + len(CLUSTER_FILES)} passed, 0 failed")
-    assert set(done.ran[:3]) == CHECKS
-    assert done.ran[3] == "lab-build"
-    assert set(done.ran[4:9]) == {*WITHOUT_HOSTS, "sanity", "docs"}
-    assert done.ran[9:] == CLUSTER_FILES
-    assert f"collected {len(CLUSTER_FILES)} items" in done.output
+    assert done.end == (0, f"{10 + len(CLUSTER_FILES)} passed, 0 failed")
+    assert set(done.ran[:4]) == CHECKS
+    assert done.ran[4] == "lab-build"
+    assert set(done.ran[5:11]) == {UNIT, *WITHOUT_HOSTS, "sanity", "docs"}
+    assert done.ran[11:] == CLUSTER_FILES
+    assert f"collected {len(CLUSTER_FILES) - len(NEWEST_FILES)} items" in done.output
+
+
+@pytest.mark.parametrize(("chosen", "expected"), [("", [UNIT, *NEWEST_FILES]), ("2.18", [])])
+def test_ci_runs_unit_tests_and_a_build_with_the_newest_ansible_unless_a_version_is_chosen(clone, chosen, expected):
+    program = clone / ".venv/ansible-newest/bin/pytest"
+    write(program, f'#!/bin/sh\necho "$@" >>.cache/newest\nexec {sys.executable} -m pytest "$@"\n')
+    program.chmod(0o755)
+    write(clone / ".cache/newest", "")
+    assert run(clone, ANSIBLE_CORE=chosen).code == 0
+    paths = re.findall(r"tests/(\S+)", (clone / ".cache/newest").read_text())
+    assert paths == [file.removesuffix("/test_a.py") for file in expected]
+
+
+def test_python_that_is_too_old_for_the_newest_ansible_is_refused():
+    environment = {**os.environ, "NEWEST_PYTHON": "/bin/false"}
+    done = subprocess.run([ROOT / "tests/newest-python"], env=environment, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stdout) == (1, "")
+    assert done.stderr.startswith("NEWEST_PYTHON: found /bin/false, expected Python 3.")
 
 
 def test_ci_reverses_the_cluster_files_and_counts_each(clone):
     done = run(clone, REVERSE="1", tests={CLUSTER_FILES[0]: "assert False", CLUSTER_FILES[1]: "pytest.skip()"})
-    assert (done.code, done.ran[9:]) == (1, CLUSTER_FILES[::-1])
+    assert (done.code, done.ran[11:]) == (1, CLUSTER_FILES[::-1])
     assert [done.table[file] for file in CLUSTER_FILES[:3]] == [(0, 1, 0), (0, 0, 1), (1, 0, 0)]
 
 
-@pytest.mark.parametrize(("target", "passed"), [("lint", 2), ("lab-build", 3)])
+@pytest.mark.parametrize(("target", "passed"), [("lint", 3), ("newest-ansible", 3), ("lab-build", 4)])
 def test_ci_stops_after_a_failed_check_or_build(clone, target, passed):
     done = run(clone, FAILING=target)
     assert set(done.ran) == {*CHECKS, target}

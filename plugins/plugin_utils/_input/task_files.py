@@ -193,7 +193,7 @@ def _check_role(name: str, place: _Place, playbook_folder: str) -> None:
     """Check only that a role exists. Its files can need the vault, or the variables of the run."""
     task = {"import_role": {"name": name}, "collections": place.collections}
     mistake = syntax_check.first_mistake([task], playbook_folder)
-    if mistake and f"the role '{name}' was not found" in mistake.message:
+    if mistake and f"role '{name}' was not found" in mistake.message:
         action = "Correct its name, or add its folder to roles_path."
         raise InvalidTasks(f"the unknown role {name} in {place}", action)
 
