@@ -11,7 +11,7 @@ from collections.abc import Collection, Mapping
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import probes
 
-from . import pod_networks
+from . import outages, pod_networks
 from .finding import FAIL, PASS, Finding, NotObserved, State
 
 _STUCK_PODS = ("PodsNotStarting", "PodsNotEnding")
@@ -28,7 +28,19 @@ _TARGET_NODE = re.compile(r"pod \S+ on ([^\s,]+)")
 
 
 def find(state: State, findings: Collection[Finding]) -> dict[Finding, Finding]:
-    """Return the cause of each finding that has one among these findings."""
+    """Return the first cause of each finding that has one among these findings."""
+    direct = _effects_of_pod_network(state, findings) | _effects_of_lost_virtual_ip(state, findings)
+    direct |= outages.direct_causes(state, findings)
+    return {effect: _first_cause(effect, direct) for effect in direct}
+
+
+def _first_cause(finding: Finding, direct: Mapping[Finding, Finding]) -> Finding:
+    while finding in direct:
+        finding = direct[finding]
+    return finding
+
+
+def _effects_of_pod_network(state: State, findings: Collection[Finding]) -> dict[Finding, Finding]:
     causes: dict[tuple[str, str], Finding] = {}
     agents = _subjects_of_agents(state)
     for finding in sorted(findings, key=lambda finding: finding.order):
@@ -44,7 +56,7 @@ def find(state: State, findings: Collection[Finding]) -> dict[Finding, Finding]:
             if cause := causes.get((host, finding.problem.code)):
                 cause_by_effect[finding] = cause
                 break
-    return cause_by_effect | _effects_of_lost_virtual_ip(state, findings)
+    return cause_by_effect
 
 
 def _effects_of_lost_virtual_ip(state: State, findings: Collection[Finding]) -> dict[Finding, Finding]:

@@ -11,7 +11,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import probes
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import network_policies, published_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import pod_routes
 
 from .._state.observation import Observation
@@ -87,7 +87,16 @@ def endpoint(state: State) -> Iterator[Finding]:
             action = "Check the load balancers, and the network to them."
             if state.wanted.local_proxy:
                 action = "Check local-proxy.service on this host, and the network to the control planes."
+            if recorded := _other_recorded_endpoint(state):
+                action = f"The cluster uses {recorded}. Correct cluster_control_plane_endpoint, unless you move it."
             yield Finding(FAIL, Problem(host, subject, found, "an API server", action, "EndpointUnreachable"))
+
+
+def _other_recorded_endpoint(state: State) -> str:
+    if not state.control_planes:
+        return ""
+    recorded = published_endpoint.recorded(state.api.settings.get("cluster", ""))
+    return recorded if recorded and recorded != state.wanted.endpoint else ""
 
 
 @check(firewalls.CODE, "firewalls of nodes and etcd hosts", "nothing blocked that the cluster needs")

@@ -17,7 +17,7 @@ import jinja2
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, some, without_secrets
 
-from .finding import documentation
+from .finding import NOT_CHECKED, documentation
 
 Record = Mapping[str, Any]
 
@@ -35,7 +35,8 @@ def text(report: Record) -> str:
     report = _printable(report)
     findings = _findings(report)
     heading = f"Health of cluster {report['cluster']['name']}: {report['status']}. Checks: {_counts(findings)}."
-    anchors = dict.fromkeys(documentation(finding["code"]) for finding in findings if finding["status"] != "pass")
+    shown = [finding for finding in findings if finding["status"] != "pass" and not _is_folded_away(finding)]
+    anchors = dict.fromkeys(documentation(finding["code"]) for finding in shown)
     ending = [f"Documentation: {' '.join(anchors)}"] if anchors else []
     return "\n".join([heading, *lines(report["findings"]), *ending])
 
@@ -44,10 +45,35 @@ def lines(records: Iterable[Record]) -> list[str]:
     """Return a line for each finding that has not passed. Findings that differ only in their host share a line."""
     findings = [finding for finding in _findings(_printable({"findings": [*records]})) if finding["status"] != "pass"]
     printed = []
-    for finding in _folded(findings):
+    for finding in _worst_first(map(_as_bad_as_its_effects, _with_shared_reasons(_folded(findings)))):
         printed.append(f"{_STATES[finding['status']]}: {_line(finding, some(finding['hosts']))}")
         printed += _effect_lines(finding["effects"])
     return printed
+
+
+def _as_bad_as_its_effects(finding: Record) -> Record:
+    """A host that does not answer is only unknown. If its node is not Ready, too, its line is an error."""
+    return {**finding, "status": _worst_first([finding, *finding["effects"]])[0]["status"]}
+
+
+def _is_folded_away(finding: Record) -> bool:
+    """Return whether this is a check that could not run because of another finding. The text only counts those."""
+    return finding["action"] == NOT_CHECKED and "cause_code" in finding
+
+
+def _with_shared_reasons(findings: Sequence[Record]) -> Iterator[Record]:
+    """Yield the findings. Of the checks that could not run for the same reason, the first one counts the others."""
+    alike: dict[tuple[str, str], list[Record]] = {}
+    for finding in findings:
+        if finding["action"] == NOT_CHECKED:
+            alike.setdefault((finding["status"], finding["found"]), []).append(finding)
+    for finding in findings:
+        if finding["action"] != NOT_CHECKED:
+            yield finding
+            continue
+        first, *others = alike[finding["status"], finding["found"]]
+        if finding is first:
+            yield {**first, "effects": others}
 
 
 def _folded(findings: Iterable[Record]) -> list[Record]:
@@ -72,13 +98,17 @@ def _folded(findings: Iterable[Record]) -> list[Record]:
 
 
 def _effect_lines(effects: Sequence[Record]) -> Iterator[str]:
-    """Yield one line for each code, with the first of its findings."""
+    """Yield one line for each code, with the first of its findings, and one for all checks that could not run."""
+    not_checked = [effect for effect in effects if effect["action"] == NOT_CHECKED]
+    effects = [effect for effect in effects if effect["action"] != NOT_CHECKED]
     for code in dict.fromkeys(effect["code"] for effect in effects):
         first, *others = (effect for effect in effects if effect["code"] == code)
         line = f"  Effect: {first['host']}: {first['subject']}: {first['found']} [{code}]."
         if others:
             line += f" {len(others)} more on {some(sorted({effect['host'] for effect in others}))}."
         yield without_secrets(line)
+    if not_checked:
+        yield f"  Checks that could not run for this reason: {len(not_checked)}."
 
 
 def files(report: Record, *, warnings_fail: bool = False) -> dict[str, str]:
