@@ -76,10 +76,12 @@ action_groups:
     - kubeadm.ha.internal.local_backup
     - local_proxy
     - network_agent
+    - kubeadm.ha.internal.next_boot
     - node_drain
     - node_endpoint
     - node_info
     - node_labels
+    - kubeadm.ha.internal.node_obstacles
     - node_ready
     - node_security
     - node_settings
@@ -221,9 +223,11 @@ plugin_routing:
     internal.kubespray_node: *with_yaml
     local_proxy: *with_yaml
     network_agent: *with_yaml
+    internal.next_boot: *with_yaml
     node_drain: *with_yaml
     node_endpoint: *with_yaml
     node_labels: *with_yaml
+    internal.node_obstacles: *with_yaml
     node_ready: *with_yaml
     node_security: *with_yaml
     node_settings: *with_yaml

@@ -87,6 +87,8 @@ BY_FILE = {
         "rehearse_restore",
         "snapshot.yml",
     ),
+    "tests/operations/test_obstacles.py": ("node_obstacles",),
+    "tests/operations/test_reboot_obstacles.py": ("next_boot",),
     "tests/operations/test_success.py": ("hung_api_server",),
     "tests/operations/test_total_loss.py": ("cluster_restore", "recover.yml", "recover_plan"),
     "tests/operations/test_tuned_settings.py": ("kube_proxy_settings", "kubelet_settings"),

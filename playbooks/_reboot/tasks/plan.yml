@@ -11,6 +11,19 @@
   # The plan also reports failed checks.
   ignore_errors: true # noqa: ignore-errors
 
+- name: Compare what these hosts have now with what their boot will bring back
+  kubeadm.ha.internal.next_boot:
+    addresses: >-
+      {{ [__cluster_plan_observation.address, __cluster_plan_observation.machine.second_address,
+      ansible_host | default(inventory_hostname)] | select }}
+  register: __reboot_next_boot
+  ignore_unreachable: true # the plan names every host that does not answer
+  # The plan also reports failed checks.
+  ignore_errors: true # noqa: ignore-errors
+  when:
+    - __cluster_plan_observation.address is defined and __reboot_info.reasons is defined
+    - reboot_force | default(false) | bool or __reboot_info.reasons is truthy or __reboot_info.updates is truthy
+
 - name: Plan the reboots
   kubeadm.ha.internal.reboot_plan:
     control_plane: "{{ cluster_plan_control_plane }}"
@@ -21,6 +34,7 @@
     observation: __cluster_plan_observation
     outside_scope: "{{ __cluster_plan_outside.results }}"
     info: __reboot_info
+    next_boot: __reboot_next_boot
     force: "{{ reboot_force | default(omit) }}"
     batch: "{{ reboot_batch | default(omit) }}"
     max_nodes: "{{ reboot_max_nodes | default(omit) }}"

@@ -106,9 +106,9 @@ class KubeApi(JsonClient):
             found.append(node)
         return found
 
-    def acting_as(self, user: str) -> KubeApi:
+    def acting_as(self, user: str, group: str = "") -> KubeApi:
         other = copy.copy(self)
-        other._authorization = {"Impersonate-User": user}
+        other._authorization = {"Impersonate-User": user, **({"Impersonate-Group": group} if group else {})}
         return other
 
     def find(self, path: str) -> Document | None:

@@ -68,14 +68,13 @@ _OF_ONE_RUN = (
     *("cluster_approved_plan", "cluster_lease_wait_seconds", "cluster_kubeconfig_path"),
     *("cluster_result_file", "cluster_fail_on_drift"),
     *("recover_apply", "recover_confirm"),
+    *("reboot_drain_timeout_seconds", "upgrade_drain_timeout_seconds"),
 )
 # Variables with this prefix that users do not set: those of the plays, of the role cluster_verify, and of a run.
 _OTHERS = ("cluster_plan_", "cluster_verify_", "cluster_join_credentials", "cluster_join_failure")
 REGISTERED = ("cluster_plan_check", "cluster_plan_made", "cluster_join_credentials", "cluster_join_failure")
 # Inventory plugins, such as that of NetBox, describe the cluster of a hypervisor with these.
 _OF_INVENTORIES = ("cluster_type", "cluster_group", "cluster_device", "cluster_id", "cluster_uuid")
-# The plans of upgrades and reboots check these with their own messages, and an approval does not cover them.
-_DRAIN_TIMEOUTS = ("reboot_drain_timeout_seconds", "upgrade_drain_timeout_seconds")
 
 
 def is_users(name: str) -> bool:
@@ -283,7 +282,7 @@ def _options_of(prefixes: tuple[str, ...]) -> dict[str, Option]:
     options: dict[str, Option] = {}
     for owner in (prefix.rstrip("_") for prefix in prefixes):
         options |= index.ROLES[owner].options if owner in index.ROLES else index.PLAYBOOKS[owner]
-    return {name: option for name, option in options.items() if name not in _DRAIN_TIMEOUTS}
+    return options
 
 
 @functools.cache

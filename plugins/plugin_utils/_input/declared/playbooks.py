@@ -32,12 +32,16 @@ UPGRADE = {
         stands_for="cluster_release_url",
     ),
     "upgrade_batch": Option(
-        "str", "How many workers are upgraded at once, a number or a percentage such as V(20%).", default="1"
+        "str",
+        "How many workers are upgraded at once, a number or a percentage such as V(20%).",
+        default="1",
+        form=value_formats.BATCH,
     ),
     "upgrade_max_nodes": Option(
         "str",
         "After how many hosts the run ends, so that the next run continues. Empty for all of them.",
         default="",
+        form=value_formats.HOST_COUNT,
         default_text="all",
         version_added="1.1.0",
     ),
@@ -56,6 +60,7 @@ UPGRADE = {
         "int",
         "How long to wait until the pods have left a node, and until their workloads are available again.",
         default=300,
+        form=value_formats.TIMEOUT,
     ),
 }
 
@@ -71,12 +76,16 @@ REBOOT = {
         default=False,
     ),
     "reboot_batch": Option(
-        "str", "How many workers are rebooted at once, a number or a percentage such as V(20%).", default="1"
+        "str",
+        "How many workers are rebooted at once, a number or a percentage such as V(20%).",
+        default="1",
+        form=value_formats.BATCH,
     ),
     "reboot_max_nodes": Option(
         "str",
         "After how many hosts the run ends, so that the next run continues. Empty for all of them.",
         default="",
+        form=value_formats.HOST_COUNT,
         default_text="all",
         version_added="1.1.0",
     ),
@@ -86,11 +95,14 @@ REBOOT = {
         default=True,
         version_added="1.1.0",
     ),
-    "reboot_timeout_seconds": Option("int", "How long to wait until a host is up again.", default=600),
+    "reboot_timeout_seconds": Option(
+        "int", "How long to wait until a host is up again.", default=600, form=value_formats.TIMEOUT
+    ),
     "reboot_drain_timeout_seconds": Option(
         "int",
         "How long to wait until the pods have left a node, and until their workloads are available again.",
         default=300,
+        form=value_formats.TIMEOUT,
     ),
 }
 

@@ -249,6 +249,18 @@ def _health_of_members(run: Run) -> ErrorsAndWarnings:
     return [], alarms + unhealthy
 
 
+def _learners(run: Run) -> ErrorsAndWarnings:
+    """Check that no learner of another machine keeps the members of control planes from joining."""
+    if run.wanted.external_etcd:
+        return [], []
+    joining = run.doing(phases.JOIN, phases.REJOIN, phases.FINISH, role=build.CONTROL_PLANE)
+    own = [build.member_of(run.nodes[host], run.source) for host in joining]
+    learners = [member for member in run.source.members if member.learner and member not in own]
+    problems = [membership.left_over(learner, CLUSTER) for learner in learners]
+    needs_learner = any(member is None for member in own) or run.doing(phases.REJOIN, role=build.CONTROL_PLANE)
+    return (problems, []) if needs_learner else ([], problems)
+
+
 def _shared_keys(run: Run) -> ErrorsAndWarnings:
     """Check that ``plan.api_host`` has the keys that joining control planes need."""
     if not run.doing(phases.JOIN, phases.REJOIN, role=build.CONTROL_PLANE):
@@ -752,6 +764,7 @@ OF_MEMBERS: tuple[Check, ...] = (
     _node_addresses,
     _routes_to_pods,
     _health_of_members,
+    _learners,
     _shared_keys,
     _rejoins,
     _endpoint,

@@ -48,8 +48,9 @@ CODES = {
         "Run without `--limit`.",
     ),
     "EtcdLearner": Code(
-        "An etcd member is still a learner.",
-        "Wait until it is a voter. If it stays behind, check the network between the members, or remove it.",
+        "An etcd member is still a learner. No other member can join beside it.",
+        "If its host is gone, run `recover.yml`, which removes it. Otherwise, run `site.yml`, and check the network "
+        "between the members.",
     ),
     "EtcdLinkBroken": Code(
         "Two members of etcd [do not reach each other](etcd_members.md#broken-links).",

@@ -8,6 +8,10 @@ from __future__ import annotations
 from ..kinds import Code
 
 CODES = {
+    "AddressAtBoot": Code(
+        "A host that is to reboot has an address that its boot does not bring back.",
+        "Add the address to the settings of the host's network.",
+    ),
     "AdvertiseAddress": Code(
         "The address of the host's node is not an address of this host, or other hosts cannot reach it. Or the host "
         "sends from a temporary IPv6 address.",
@@ -20,7 +24,7 @@ CODES = {
     ),
     "ChangedHost": Code(
         "Sysctls of a host have changed since the last run. If no API server answers, also binaries, services or "
-        "files.",
+        "files. Or a service does not start at boot.",
         "[recover.yml](operations/recover.md) sets sysctls again. Check whether an upgrade of the system has "
         "replaced or stopped binaries.",
     ),
@@ -58,6 +62,10 @@ CODES = {
         "inventory name.",
         "Set `cluster_node_name`, or rename the host.",
     ),
+    "HostNotBack": Code(
+        "A host does not answer after its reboot.",
+        "See its console, start it, and run the same command again. If it is lost, run `recover.yml`.",
+    ),
     "HostsFile": Code(
         "cloud-init writes `/etc/hosts` at each boot, and removes the entries of `cluster_hosts_entries`.",
         "Write `manage_etc_hosts: false` to `/etc/cloud/cloud.cfg.d/99-hosts.cfg`, and correct the machine's user "
@@ -84,6 +92,10 @@ CODES = {
     ),
     "Mem": Code("A control plane has less than 1700 MB of memory.", "Add memory."),
     "MissingUnit": Code("systemd does not have the service.", "Install its package."),
+    "MountAtBoot": Code(
+        "After a reboot, a data folder would have other mounts than now, or the boot would wait for a missing disk.",
+        "Correct `/etc/fstab`, or the mount unit.",
+    ),
     "MountInUse": Code(
         "A file system is mounted below `/var/lib/kubelet`, and a reset would delete its data.",
         "Unmount it. `fuser -m` shows the processes that use it.",
@@ -135,6 +147,10 @@ CODES = {
         "Install another kernel, or enable cgroup v2 and the missing controllers.",
     ),
     "TimeSync": Code("No service synchronizes the clock.", "Install chrony, or enable systemd-timesyncd."),
+    "UndeletableFiles": Code(
+        "A reset cannot delete files: they are immutable, mounted, or on a read-only file system.",
+        "Remove the attribute with `chattr`, or change the mount.",
+    ),
     "UnknownAddress": Code(
         "The address of a host is unknown, for example because the host does not answer.",
         "Start the host, set its `cluster_node_address`, or remove it from the inventory.",

@@ -104,11 +104,20 @@ CODES = {
         "A node has a condition such as `DiskPressure`, or waits for a cloud controller manager.",
         "See `kubectl describe node`.",
     ),
+    "NodeDeletion": Code(
+        "A Node object has a finalizer, or an admission policy or a webhook denies its deletion.",
+        "Remove the obstacle. If the controller of the finalizer still runs, ignore this code. The run then waits "
+        "a minute for it.",
+    ),
     "NodeNameInUse": Code(
         "A new host has the name of a node or etcd member that is alive.",
         "Rename one of them. If you have just reset the host, wait a minute.",
     ),
     "NodeNotReady": Code("A node is not Ready, or not registered.", "See the kubelet's journal on that host."),
+    "NodeRegistration": Code(
+        "An admission policy or a webhook denies the creation of a joining node.",
+        "Change the policy or the webhook, or start the webhook's pods.",
+    ),
     "NoLeader": Code(
         "No controller manager or no scheduler renews its lease. So nothing would replace the pods of a drained node.",
         "See its log in `/var/log/pods` on the control planes.",
