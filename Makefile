@@ -3,9 +3,14 @@ SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 
-# Both are optional: the Python for the tests, and a minor version of ansible-core, such as 2.18.
+# Both are optional: the Python for the tests, and a minor version of ansible-core, such as 2.18, or newest.
 # The system's own Python comes first, because Ansible is a fifth slower with one that pyenv has compiled.
 PYTHON ?= $(shell /usr/bin/python3 -c 'import ensurepip, tomllib' 2>/dev/null && echo /usr/bin/)python3
+ANSIBLE_PIN := $(if $(ANSIBLE_CORE),'ansible-core==$(ANSIBLE_CORE).*')
+ifeq ($(ANSIBLE_CORE),newest)
+override PYTHON = $(or $(shell tests/newest-python),$(error No Python for the newest ansible-core))
+ANSIBLE_PIN := 'ansible-core>=2.22'
+endif
 VENV := .venv$(if $(ANSIBLE_CORE),/ansible-$(ANSIBLE_CORE))
 BIN := $(VENV)/bin
 TOOLS := .venv/release
@@ -26,7 +31,7 @@ help: ## list all commands
 $(VENV)/installed: tests/requirements.txt
 	$(PYTHON) -c 'import ensurepip, venv' 2>/dev/null || { apt-get update -qq; apt-get -o DPkg::Lock::Timeout=300 install -qq -y python3-venv; }
 	$(PYTHON) -m venv $(VENV)
-	$(BIN)/pip install --quiet --upgrade --requirement tests/requirements.txt $(if $(ANSIBLE_CORE),'ansible-core==$(ANSIBLE_CORE).*')
+	$(BIN)/pip install --quiet --upgrade --requirement tests/requirements.txt $(ANSIBLE_PIN)
 	# ansible-core imports a deprecated part of cryptography, before it reads ansible.cfg.
 	echo 'import warnings; warnings.filterwarnings("ignore", "DSA is deprecated")' >"$$(echo $(VENV)/lib/*/site-packages)/dsa.pth"
 	touch $@
@@ -60,6 +65,10 @@ sanity test test-all: shellcheck
 
 .PHONY: test-tools
 test-tools: $(VENV)/installed age ## install what you need to run a test file with pytest
+
+.PHONY: newest-ansible
+newest-ansible:
+	$(MAKE) --no-print-directory .venv/ansible-newest/installed ANSIBLE_CORE=newest
 
 # With all versions that the tests use.
 .PHONY: lab-build

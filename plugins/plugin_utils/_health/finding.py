@@ -28,6 +28,7 @@ __all__ = [
     "Check",
     "FAIL",
     "Finding",
+    "NOT_CHECKED",
     "NotObserved",
     "PASS",
     "STATUSES",
@@ -39,6 +40,9 @@ __all__ = [
     "check",
     "each",
 ]
+
+NOT_CHECKED = "Correct the errors, and run again."
+"""The action of a check that could not run."""
 
 
 def documentation(code: str) -> str:
@@ -187,8 +191,7 @@ class Check:
                 raise NotObserved("no host that answers")
         except (NotObserved, yaml.YAMLError) as error:
             reason = str(error) if isinstance(error, NotObserved) else "a damaged configuration"
-            action = "Correct the errors, and run again."
-            return [Finding(UNKNOWN, Problem(CLUSTER, self.subject, reason, self.good, action, self.code))]
+            return [Finding(UNKNOWN, Problem(CLUSTER, self.subject, reason, self.good, NOT_CHECKED, self.code))]
         good = self.good if len(state.answered) == len(state.seen) else f"{self.good}, as far as hosts answer"
         return findings or [Finding(PASS, Problem(CLUSTER, self.subject, good, "", "", self.code))]
 

@@ -22,7 +22,7 @@ from ..._input import variables
 from ..._state import in_force
 from ..._state.unfinished import unfinished
 from ..._subjects.control_plane import audit_policy
-from ..._subjects.hosts import runtime_support
+from ..._subjects.hosts import runtime_support, selinux
 from ..site.content_plan import ContentPlan
 from ..site.effective import entry
 from . import network_upgrade, new_version, rollback
@@ -79,6 +79,7 @@ def _decide(request: Request) -> _Decisions:
     upgrade.warnings += content.warnings
 
     upgrade.warnings += runtime_support.warnings(state.wanted, state.seen, request.now.date())
+    upgrade.warnings += selinux.before_upgrade(upgrade.kubelets, state.wanted.version, state.answered)
     _check_waiting_changes(upgrade, state)
 
     stamp = request.now.astimezone(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
