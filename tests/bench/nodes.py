@@ -140,6 +140,7 @@ def simulate(folder, inventory, numbers, real):
     answers = folder / "answers"
     (answers / "node_info").mkdir(parents=True)
     (answers / "reboot_info.json").write_text(json.dumps({"reasons": [], "updates": []}))
+    (answers / "next_boot.json").write_text(json.dumps({"findings": []}))
     for number in numbers:
         answer = copy_for(number, real, real)
         answer["machine"] |= simulation.machine(number)
