@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import commands
 import interruptions
+import obstacles
 import signs
 from invariants import ask_health, complaints, follow_advice, is_ready, wait_for_calm
 from runs import Attempt
@@ -90,6 +91,17 @@ class Episode:
         return self._expect_success(attempt)
 
     undone = plain
+
+    def blocked(self):
+        with obstacles.in_the_way_of(self.cluster, self.step, self.command) as obstacle:
+            self.outcomes.append(obstacle)
+            plan = self._run(self.command.having("--check"))
+            if plan.succeeded:
+                attempt = self._run(self.command.having(cluster_approved_plan=plan.result["digest"]))
+                assert attempt.succeeded, f"the plan has passed while {obstacle}, and its run has stopped: {attempt}"
+                return None
+            assert plan.status == "refused" and plan.result["errors"], f"no refusal while {obstacle}: {plan}"
+        return self._expect_success(self._run(self._approved()))
 
     def killed(self):
         command = self._approved()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs playbooks, reads their results, and checks that a refusal or --check has changed nothing."""
+"""Runs playbooks, reads their results, and checks that they have changed only what their steps name."""
 
 import json
 import time
@@ -74,13 +74,17 @@ class Attempt:
         )
         self._end(done.code)
         assert self.result, f"no operation_result: {self}"
-        if self.status in ("refused", "planned") or "--check" in self._argv or self.command.refused is None:
-            after = _fingerprint(self.cluster) if alone else {}
-            differ = {
-                (part, key) for part in before.keys() & after.keys() for key, _value in before[part] ^ after[part]
-            }
+        after = _fingerprint(self.cluster) if alone else {}
+        differ = {(part, key) for part in before.keys() & after.keys() for key, _value in before[part] ^ after[part]}
+        has_no_steps = self.result["digest"] and not self.result["steps"]
+        only_plans = self.status in ("refused", "planned") or "--check" in self._argv
+        if only_plans or has_no_steps or self.command.refused is None:
             reported = set() if "--check" in self._argv else self.run.changes
             assert not differ | reported, f"expected no change, found {sorted(differ | reported)}: {self}"
+        else:
+            subjects = {step["subject"] for step in self.result["steps"]}
+            unnamed = sorted((part, key) for part, key in differ if part in self.cluster.hosts and part not in subjects)
+            assert not unnamed, f"no step names the hosts of these changes: {unnamed}: {self}"
         return self
 
     def kill_after(self, changes):

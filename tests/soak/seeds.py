@@ -5,7 +5,7 @@ import itertools
 import random
 from dataclasses import dataclass, replace
 
-from steps import OPERATIONS, READING, Step
+from steps import BLOCKABLE, OPERATIONS, READING, Step
 
 SEEDS, HAND = 6, 10
 
@@ -46,6 +46,7 @@ LONG = CHANGING - {"site", "recover", "etcd_maintenance"}
 
 CIRCUMSTANCES = (
     # How many steps of which operations get the fault, and the choices for the other operation.
+    (6, BLOCKABLE, {"fault": "blocked"}, [""]),
     (2, LONG, {"fault": "killed", "approved": True}, [""]),
     (3, LONG, {"fault": "killed"}, ["site", "reboot", "recover", "etcd_maintenance", "snapshot"]),
     (1, LONG - {"restore", "reboot"}, {"fault": "undone"}, [""]),

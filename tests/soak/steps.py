@@ -30,12 +30,16 @@ OPERATIONS = {
 READING = ("snapshot", "rehearse_restore", "health", "export")
 """Operations that leave the cluster as it is."""
 
+BLOCKABLE = ("upgrade", "settings", "add_node", "remove_node", "renew", "ca_stage", "encryption")
+"""Operations for which obstacles.py has something."""
+
 FAULTS = {
     "dies": "A host dies before the run. An empty machine replaces it afterwards.",
     "late": "A host is off during the run, and returns with its disk.",
     "killed": "The run is killed, and the other operation follows. Without one, the run is repeated.",
     "together": "The other operation starts at the same time.",
     "pending": "The inventory has a change that was not applied.",
+    "blocked": "A full folder, an immutable file or a finalizer is in the way. The plan refuses, or its run ends.",
     "undone": "After the run, any earlier snapshot is restored.",
 }
 
@@ -58,7 +62,8 @@ class Step:
 
     def __post_init__(self):
         others = {"killed": ["", *OPERATIONS], "together": OPERATIONS}.get(self.fault, [""])
-        for found, known in ((self.operation, OPERATIONS), (self.fault, ["", *FAULTS]), (self.other, others)):
+        operations = BLOCKABLE if self.fault == "blocked" else OPERATIONS
+        for found, known in ((self.operation, operations), (self.fault, ["", *FAULTS]), (self.other, others)):
             if found not in known:
                 raise ValueError(f"step {self}: found {found!r}, expected one of {[*known]}")
 
