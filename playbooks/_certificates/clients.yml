@@ -32,4 +32,4 @@
       vars:
         __certificates_only_renew: true
       run_once: true
-      when: certificates_renew | default(false) | bool or certificates_made.rotates
+      when: certificates_made.has_work and (certificates_renew | default(false) | bool or certificates_made.rotates)

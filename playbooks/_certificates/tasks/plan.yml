@@ -20,6 +20,7 @@
 - name: Refuse a renewal that could not finish
   kubeadm.ha.internal.certificates_restart_check:
     scope: "{{ groups.certificates_look_first }}"
+    restarting: "{{ certificates_made.restarting }}"
     observation: __certificates_observation
     replaces_ca: "{{ certificates_rotate_ca | default('', true) is truthy }}"
   run_once: true

@@ -29,6 +29,7 @@ class ActionModule(PlanAction):
         "rotate_ca": {"type": "str", "default": ""},
         "rotated": {"type": "int", "default": 0},
         "kubeconfigs": {"type": "list", "elements": "path", "default": []},
+        "users": {"type": "list", "elements": "dict", "default": []},
     }
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:

@@ -179,11 +179,11 @@ def before_restarts(state: State, hosts: Collection[str], *, system_pods: bool) 
         state, [liveness.programs, drift.stray_manifests, drift.processes, capacity.etcd, restarts.missing_files]
     )
     obstacles = [finding for finding in findings if finding.problem.host in hosts and finding.status in (FAIL, WARN)]
-    # A member on a host that does not answer also keeps the others from restarting.
+    # A member on any other host also keeps the others from restarting.
     obstacles += [
         finding
         for finding in findings
-        if finding.problem.code == "EtcdMemberUnhealthy" and finding.problem.host not in state.answered
+        if finding.problem.code == "EtcdMemberUnhealthy" and finding.problem.host not in hosts
     ]
     of_etcd = etcd_views.differing_data(state.answered) + etcd_views.broken_links(state.answered, hosts)
     obstacles += [Finding(FAIL, problem) for problem in of_etcd]

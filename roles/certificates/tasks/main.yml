@@ -14,6 +14,7 @@
     rotate_ca: "{{ certificates_rotate_ca }}"
     rotated: "{{ certificates_rotated }}"
     kubeconfigs: "{{ [certificates_kubeconfig] }}"
+    users: "{{ certificates_users }}"
   run_once: true
   register: certificates_made
 

@@ -5,14 +5,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import os
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, describe
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
-from ..._frame.plan import Plan, Step
+from ..._frame.approval import CONTROLLER
+from ..._frame.plan import Plan, Step, each
 from . import ca_rotation, printing, renewal
 from .ca_rotation import Rotation
 from .renewal import Renewal, Work
@@ -26,8 +28,10 @@ def plan(request: Request) -> Plan:
         due = replace(due, work={}, refusals=due.refusals + ca_rotation.confirm(rotation, request.rotate_ca))
         steps = _rotation_steps(request, rotation)
     else:
-        steps = [step for name, work in due.work.items() for step in _renewal_steps(name, work)]
-    steps.append(Step("", _hosts_to_check(request, due, rotation), "certificates_look_first"))
+        steps = _renewal_steps(request, due)
+    has_work = request.rotates or bool(due.work or request.due_kubeconfigs)
+    restarting = _restarting_hosts(request, due, rotation)
+    steps.append(Step("", _hosts_to_check(request, restarting) if has_work else [], "certificates_look_first"))
 
     unfinished = ca_rotation.left(rotation, request.rotated)
     if request.renewed:
@@ -38,47 +42,60 @@ def plan(request: Request) -> Plan:
         refusals=due.refusals,
         failure=describe(unfinished),
         left=renewal.errors_left(request, due),
-        values=_values(request, due, rotation, Plan(steps).groups),
+        values=_values(request, due, rotation, Plan(steps).groups) | {"has_work": has_work, "restarting": restarting},
     )
 
 
-def _renewal_steps(name: str, work: Work) -> list[Step]:
-    def where(is_due: object) -> list[str]:
-        return [name] if is_due else []
+def _renewal_steps(request: Request, due: Renewal) -> list[Step]:
+    """Return the steps in the order of the plays."""
 
-    renewed = sorted([*work.kubeadm, *work.requests.values(), *work.kubelet])
-    restarts = work.changes_files_of_pods or work.pods
+    def renewing(group: str, paths: Callable[[Work], Iterable[str]]) -> list[Step]:
+        names = {host: ", ".join(sorted(paths(work))) for host, work in due.work.items()}
+        return each({host: f"renew {listed}" for host, listed in names.items() if listed}, group)
+
+    restarting = sorted(host for host, work in due.work.items() if work.changes_files_of_pods or work.pods)
     return [
-        Step(f"renew {', '.join(renewed)}", where(renewed)),
-        Step("", where(work.kubeadm), "certificates_kubeadm"),
-        Step("", where(work.requests), "certificates_requests"),
-        Step("", where(work.kubelet), "certificates_kubelet"),
-        Step("", where(work.needs_token), "certificates_token"),
-        Step("restart the pods that use former certificates", where(restarts), "certificates_pods"),
+        *renewing("certificates_kubeadm", lambda work: work.kubeadm),
+        *renewing("certificates_requests", lambda work: work.requests.values()),
+        *renewing("certificates_kubelet", lambda work: () if work.needs_token else work.kubelet),
+        Step("restart the pods that use former certificates", restarting, "certificates_pods"),
+        *renewing("certificates_kubelet", lambda work: work.kubelet if work.needs_token else ()),
+        Step("", sorted(host for host, work in due.work.items() if work.needs_token), "certificates_token"),
+        *(
+            Step(f"renew the kubeconfig {os.path.basename(certificate.path)}", [CONTROLLER], covered_by=CLUSTER)
+            for certificate in request.due_kubeconfigs
+        ),
     ]
 
 
 def _rotation_steps(request: Request, rotation: Rotation) -> list[Step]:
     """A person approves a stage as a whole."""
-    hosts = sorted(request.answering)
+    hosts, stage = sorted(request.answering), f"stage {rotation.stage} of the CA rotation"
     return [
-        Step(f"change {', '.join(hosts)}", hosts, subject=f"stage {rotation.stage} of the CA rotation"),
+        Step(f"do {stage}", hosts, covered_by=stage),
+        Step("renew the kubeconfigs that do not trust the same CAs", [CONTROLLER], covered_by=CLUSTER),
         *(Step("", [name], group) for name, change in rotation.steps.items() for group in change.groups),
     ]
 
 
-def _hosts_to_check(request: Request, due: Renewal, rotation: Rotation) -> list[str]:
+def _restarting_hosts(request: Request, due: Renewal, rotation: Rotation) -> list[str]:
     """Return the hosts on which the run checks, before its first change, that their pods can restart."""
-    hosts = request.answering
-    if any(host.expired for host in hosts.values()):
+    if request.rotates:
+        return _control_planes(request) if rotation.stage == ca_rotation.TRUST else []
+    return [name for name, work in due.work.items() if work.changes_files_of_pods]
+
+
+def _control_planes(request: Request) -> list[str]:
+    return [name for name, host in request.answering.items() if pki.CLUSTER_CA.private in host.authority_keys]
+
+
+def _hosts_to_check(request: Request, restarting: list[str]) -> list[str]:
+    """Return the hosts whose state the plan needs. A renewal without restarts also waits for etcd at its end."""
+    if not request.changes_certificates or any(host.expired for host in request.answering.values()):
         return []  # much cannot work before the renewal
-    restarting = []
-    if request.rotates and rotation.stage == ca_rotation.TRUST:
-        restarting = [name for name, host in hosts.items() if pki.CLUSTER_CA.private in host.authority_keys]
-    elif request.renew:
-        restarting = [name for name, work in due.work.items() if work.changes_files_of_pods]
+    hosts = restarting if request.rotates else restarting or _control_planes(request)[:1]
     # A renewal needs no variables. An inventory that does not describe the cluster must not prevent it.
-    return restarting if restarting and request.has_valid_inventory() else []
+    return hosts if hosts and request.has_valid_inventory() else []
 
 
 def _values(request: Request, due: Renewal, rotation: Rotation, groups: Mapping[str, Sequence[str]]) -> dict[str, Any]:

@@ -5,18 +5,18 @@
 
 from __future__ import annotations
 
+import datetime
 from collections.abc import Iterator
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import MANY, grouped, report, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
 
+from ..._frame.approval import CONTROLLER
 from ..._subjects.control_plane.certificates import COMMAND
 from .ca_rotation import Rotation
 from .renewal import Renewal, Work
 from .request import Request
-
-CONTROLLER = "controller"
 
 
 def listed(request: Request) -> list[tuple[str, Expiry]]:
@@ -68,6 +68,28 @@ def summary(request: Request, renewal: Renewal, rotation: Rotation) -> str:
     """Return what the run has done, if it succeeds."""
     if request.rotates:
         return f"Stage {rotation.stage} of the replacement of the CA is done."
-    if renewal.work:
-        return f"{'Renewed' if request.renew else 'Due for renewal'}: certificates on {some(sorted(renewal.work))}."
+    hosts = [*sorted(renewal.work), *([CONTROLLER] if request.due_kubeconfigs else [])]
+    too_new = _too_new(request)
+    if hosts:
+        return f"{'Renewed' if request.renew else 'Due for renewal'}: certificates on {some(hosts)}. {too_new}".strip()
+    if too_new:
+        return f"Nothing to renew. {too_new}"
     return f"No certificate that the run can renew expires within {request.days} days."
+
+
+def _too_new(request: Request) -> str:
+    """Name the certificates that expire within the days of the request, but have too much of their life left."""
+    clock = datetime.datetime.now(datetime.timezone.utc)
+    period = datetime.timedelta(days=min(request.days, datetime.timedelta.max.days))
+    found = []
+    for name, certificate in listed(request):
+        now = request.answering[name].now if name in request.answering else clock
+        if certificate.ends - now < period and not certificate.is_due(now, request.days):
+            found.append((name, certificate))
+    if not found:
+        return ""
+    name, first = found[0]
+    return (
+        f"Certificates that expire within {request.days} days, but are too new to be renewed: {len(found)}. "
+        f"The first is {first.path} on {name}, on {first.ends:%Y-%m-%d}."
+    )

@@ -10,11 +10,14 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ansible.module_utils.common.validation import check_type_path
+
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig, users
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry, x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
 
+from ..._frame import kubeconfig_files
 from ..._frame.action import input_problems, refuse_self_hosted
 from ..._input.inventory import Inventory
 from .ca_rotation import Trust
@@ -95,6 +98,11 @@ class Request:
         return {name: host for name, host in self.hosts.items() if host}
 
     @property
+    def due_kubeconfigs(self) -> list[Expiry]:
+        now = datetime.datetime.now(datetime.timezone.utc)
+        return [certificate for certificate in self.kubeconfigs if certificate.is_due(now, self.days)]
+
+    @property
     def rotates(self) -> bool:
         """Whether a stage of the CA's replacement is still ahead of this run."""
         return bool(self.rotate_ca) and not self.rotated
@@ -123,9 +131,19 @@ def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Any)
         rotate_ca=options["rotate_ca"],
         renewed=options["renewed"],
         rotated=options["rotated"],
-        kubeconfigs=list(filter(None, map(_client_certificate, options["kubeconfigs"]))),
+        kubeconfigs=list(filter(None, map(_client_certificate, _kubeconfig_paths(options)))),
         has_valid_inventory=lambda: not input_problems(inventory, first=False),
     )
+
+
+def _kubeconfig_paths(options: Mapping[str, Any]) -> list[str]:
+    """Return the administrator's paths, each with those of the users. A renewal leaves out entries that are wrong."""
+    listed = [] if users.check(options["users"], None) else options["users"]
+    return [
+        check_type_path(owner.path)
+        for path in options["kubeconfigs"]
+        for owner in kubeconfig_files.owners({"path": path, "user": users.ADMIN, "users": listed})
+    ]
 
 
 def _client_certificate(path: str) -> Expiry | None:

@@ -50,7 +50,7 @@ def plan(request: Request) -> Plan:
         return Plan(text="\n".join(lines), values=values, left=[*rotation.refusals, *silent])
 
     key = rotation.target.partition("-")[0]  # the rest of a new key's name is random, and would change the digest
-    steps = [Step(stage, list(answers), subject=f"key {key}") for stage in rotation.stages]
+    steps = [Step(key_rotation.STAGES[stage], sorted(answers), covered_by=f"key {key}") for stage in rotation.stages]
     return Plan(steps=steps, text=text, refusals=rotation.refusals, values=values)
 
 

@@ -21,7 +21,7 @@ from ..._frame.advice import Command
 from ..._frame.plan import Plan, Step
 from ..._frame.records import DEAD
 from ..._state.unfinished import unfinished
-from ..site import build, charts_and_images
+from ..site import access, build, charts_and_images
 from ..site.steps import without_preparation
 from . import diagnosis, next_command, recover, recover_outcome, values
 from .diagnosis import Diagnosis
@@ -91,10 +91,22 @@ def _steps(request: Request, decision: Diagnosis) -> list[Step]:
         steps = [restore_steps.source_of(restore), *restore_steps.of(restore)]
     else:
         steps = _repair_steps(request, decision)
+    steps += _access_steps(request, decision)
     if request.changes_cluster:
         return [Step("", sorted(recovery.skipped_hosts), DEAD), *steps]
     # No play contacts a dead host, so this run only shows its steps.
     return [Step("", sorted(_all_hosts(request)), DEAD), *_without_groups(steps)]
+
+
+def _access_steps(request: Request, decision: Diagnosis) -> list[Step]:
+    """Return what the build at the end of a repair or a restore changes about users and kubeconfigs."""
+    if not (decision.restore or decision.recovery.actions):
+        return []
+    wanted, observations = request.wanted, request.all_hosts
+    api_host = build.choose_api_host(build.nodes_of(wanted, observations), wanted.control_plane)
+    cluster = replace(charts_and_images.cluster_state(observations, api_host), ca=decision.recovery.ca)
+    changes = access.read(request.inventory, wanted, cluster)
+    return [*changes.administrator, *changes.others]
 
 
 def _repair_steps(request: Request, decision: Diagnosis) -> list[Step]:

@@ -51,7 +51,7 @@ def plan(request: Request, observations: Observations, read_hooks: ReadHooks, *,
     steps = _steps(request, removal, runs_hooks=target.host in hook_files and not check_mode)
     return Plan(
         steps=steps,
-        text=_text(removal, steps),
+        text=_text(removal),
         refusals=[
             *removal.refusals,
             *invalid_hooks,
@@ -77,41 +77,40 @@ def _locate(request: Request, observations: Observations) -> tuple[str, Target] 
 
 
 def _steps(request: Request, removal: Removal, *, runs_hooks: bool) -> list[Step]:
-    """Return the steps in the order of the playbook. A description begins with what the step changes."""
+    """Return the steps in the order of the playbook. The approval for the node covers all of them."""
     target = removal.target
     host, api_host, heir, node = target.host, removal.api_host, removal.heir, f"node {target.node}"
 
-    def step(description: str, hosts: Sequence[str], group: str = "", *, when: object = True) -> Step:
-        return Step(description, hosts if when else (), group, subject=target.node)
+    def step(description: str, hosts: Sequence[str], group: str = "", *, of: str = "", when: object = True) -> Step:
+        return Step(description, hosts if when else (), group, subject=of, covered_by=target.node)
 
-    member = membership.title(target.member) if target.member else ""
+    member = f"etcd member {membership.title(target.member)}" if target.member else ""
     staying = ", ".join(map(membership.title, removal.staying))
     voters = membership.voters(removal.staying)
     quorum = f"{membership.healthy(voters)} healthy of {len(voters)} voters stay"
-    use_staying = f"{', '.join(removal.followers)}: use only the etcd members {staying}, one after the other"
-    remove_server = f"{', '.join(removal.balancers)}: remove the server {target.title}"
-    drain = f"{node}: drain it within {request.drain_seconds} s, or keep it"
-    reset = f"{host}: reset it and its load balancer" if removal.balances else f"{host}: reset it"
-    delete_data = f"{host}: delete its local backups, and its snapshots and copies of etcd"
-    copy_backup = f"{host}: copy its newest local backup to {heir}, unless {heir} has a newer one"
+    use_staying = f"use only the etcd members {staying}, one after the other"
+    drain = f"drain it within {request.drain_seconds} s, or keep it"
+    reset = "reset it and its load balancer" if removal.balances else "reset it"
+    delete_data = "delete its local backups, and its snapshots and copies of etcd"
+    copy_backup = f"copy the newest local backup from {host}, unless this host has a newer one"
     return [
         *(
-            step(f"{host}: copy {path} to {heir}", [host], "remove_node_hand_over")
+            step(f"copy {path} from {host}", [host], "remove_node_hand_over", of=heir)
             for path in removal.rollback_snapshots
         ),
-        step(copy_backup, [host], "remove_node_hand_over", when=removal.has_local_backup),
+        step(copy_backup, [host], "remove_node_hand_over", of=heir, when=removal.has_local_backup),
         step("", [host], "remove_node_before_drain", when=runs_hooks and removal.begins),
-        step(remove_server, removal.balancers, "remove_node_load_balancers"),
-        step(drain, [api_host], "remove_node_drain", when=removal.drains),
+        step(f"remove the server {target.title}", removal.balancers, "remove_node_load_balancers"),
+        step(drain, [api_host], "remove_node_drain", of=node, when=removal.drains),
         # If the member has already gone, the run only makes sure that no API server still has it.
         step(use_staying if target.there else "", removal.followers, "remove_node_etcd_endpoints"),
-        step(f"etcd member {member}: remove it: {quorum}", [api_host], "remove_node_member", when=target.member),
+        step(f"remove it: {quorum}", [api_host], "remove_node_member", of=member, when=target.member),
         step(reset, [host], "remove_node_reset", when=removal.resets),
         step(delete_data, [host], when=removal.resets and target.role != remove_node.WORKER),
-        step(f"{target.title}: {_no_reset(target)}", [target.title], when=target.there and not removal.resets),
+        step(_no_reset(target), [target.title], when=target.there and not removal.resets),
         step("", [host], DEAD, when=host and not removal.resets),  # so that no play contacts it
         step("", [host], "remove_node_after_node", when=runs_hooks),
-        step(f"{node}: delete it", [api_host], "remove_node_delete", when=target.registered),
+        step("delete it", [api_host], "remove_node_delete", of=node, when=target.registered),
         step("", [api_host], "remove_node_api_host"),  # it verifies the cluster
     ]
 
@@ -127,20 +126,17 @@ def _no_reset(target: Target) -> str:
 
 
 def _descriptions(steps: Sequence[Step]) -> list[str]:
-    return [change.action for step in steps for change in step.changes]
+    return [f"{change.subject}: {change.action}" for step in steps for change in step.changes]
 
 
-def _text(removal: Removal, steps: Sequence[Step]) -> str:
-    """Return the printed plan: a table of the steps, and the warnings."""
+def _text(removal: Removal) -> str:
+    """Return the printed plan: what the run removes, and the warnings."""
     target = removal.target
     cluster = f"cluster {pki.cluster_id(removal.ca)}" if removal.ca else "the cluster"
     name = target.title if target.title == target.node else f"{target.title} ({target.node})"
     lines = [f"Plan to remove {name} from {cluster}: {target.role}, {_state(target)} (seen from {removal.api_host})"]
     if not target.there:
         lines.append(f"  Nothing to remove: there is no node {target.node}, and no etcd member.")
-    rows = [description.split(": ", 1) for description in _descriptions(steps)]
-    width = max((len(subject) for subject, _action in rows), default=0)
-    lines += [f"  {subject:<{width}}  {action}" for subject, action in rows]
     return "\n".join([*lines, *report(removal.warnings)])
 
 

@@ -21,7 +21,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._security.keys import I
 SHOW, REWRITE, ROTATE, DISABLE, SHARE = ACTIONS = ("show", "rewrite", "rotate", "disable", "share")
 NONE = "none"
 CREATE, READ, WRITE, DROP = "create", "read", "write", "drop"
-_STAGES = {
+STAGES = {
     CREATE: "create the key",
     SHARE: "copy the keys to all control planes",
     READ: "wait until every API server can read with them",
@@ -172,8 +172,7 @@ def text(
     counts = [f"{count} with {_name(label)}" for label, count in sorted((used or {}).items())]
     lines.append(f"  Secrets in etcd: {'unknown' if used is None else ', '.join(counts) or 'none'}")
     if rotation.stages and not rotation.refusals:
-        lines.append(f"Steps to {_name(rotation.target)}:" if rotation.target else "Steps:")
-        lines += [f"  {number}. {_STAGES[stage]}" for number, stage in enumerate(rotation.stages, 1)]
+        lines += [f"The run ends with {_name(rotation.target)}."] if rotation.target else []
     return "\n".join(lines)
 
 

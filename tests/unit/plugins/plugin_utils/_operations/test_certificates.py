@@ -64,7 +64,8 @@ def test_control_plane_signs_with_its_own_keys_and_requests_the_rest() -> None:
     assert planned.groups["cp1"] == ["certificates_kubeadm", "certificates_requests", "certificates_pods"]
     assert planned.values["hosts"]["etcd1"]["kubeadm"] == [peer]
     assert planned.groups["w1"] == ["certificates_kubelet", "certificates_token"]
-    assert planned.changes[0].action == f"renew {API_SERVER}, apiserver-etcd-client"
+    renewals = [step.action for step in planned.changes if step.subject == "cp1"][:2]
+    assert renewals == [f"renew {API_SERVER}", "renew apiserver-etcd-client"]
     assert "kubeadm certs renew apiserver; request apiserver-etcd-client;" in planned.text
     assert "kubeadm certs renew etcd-peer;" in planned.text
 
@@ -90,7 +91,10 @@ def test_stage_of_the_replacement_is_one_step_and_renews_nothing():
     planned = renewal(hosts, rotate_ca="a" * 12)
     assert not planned.refusals
     steps = [(change.subject, change.action) for change in planned.changes]
-    assert steps == [("stage 1 of the CA rotation", "change cp1, cp2, w1")]
+    assert steps == [
+        *((host, "do stage 1 of the CA rotation") for host in ("cp1", "cp2", "w1")),
+        ("controller", "renew the kubeconfigs that do not trust the same CAs"),
+    ]
     assert planned.groups["w1"] == ["certificates_ca_workers", "certificates_ca_first_stage"]
 
 
@@ -137,3 +141,20 @@ def test_expired_certificates_replace_the_error_for_unreachable_api_servers() ->
     expired, _warnings = certificates.check({"cp1": until(-5, API_SERVER)}, NOW)
     assert certificates.explained([silent, other], expired) == [*expired, other]
     assert certificates.explained([silent, other], []) == [silent, other]
+
+
+def test_summary_names_new_certificates_that_expire_within_the_days():
+    new = Expiry(NOW + datetime.timedelta(days=100), NOW, API_SERVER)
+    summary = plan(Request({"cp1": Host((new,), authority_keys=KEYS, now=NOW)}, 360, renew=True)).values["summary"]
+    assert "No certificate" not in summary
+    assert f"{API_SERVER} on cp1, on 2027-03-29" in summary
+
+
+@pytest.mark.parametrize("days", [10, 300])
+def test_run_waits_for_the_cluster_only_if_its_plan_has_checked_etcd(days):
+    ends = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=days)
+    host = Host(until(300, API_SERVER), authority_keys=KEYS, now=NOW)
+    planned = renewal({"cp1": host}, kubeconfigs=[Expiry(ends, ends - YEAR, "/k/jane.kubeconfig")])
+    is_due = days < 30
+    assert [step.action for step in planned.changes] == ["renew the kubeconfig jane.kubeconfig"] * is_due
+    assert planned.values["has_work"] == is_due == (planned.groups == {"cp1": ["certificates_look_first"]})

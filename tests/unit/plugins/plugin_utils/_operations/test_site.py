@@ -28,7 +28,9 @@ LOOK = Observation("n", "a", "zypper")
 
 
 def test_each_check_is_in_one_list() -> None:
-    listed = [check for value in vars(checks).values() if isinstance(value, tuple) for check in value]
+    listed = [
+        check for value in vars(checks).values() if isinstance(value, tuple) for check in value if callable(check)
+    ]
     defined = [
         one for one in vars(checks).values() if getattr(one, "__annotations__", {}).get("return") == "ErrorsAndWarnings"
     ]

@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.access
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.content_plan import ContentPlan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.plan import RESTORED, Request, plan
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_life import Life
 
 CHART = {"action": "install", "namespace": "apps", "name": "web", "version": "1.0.0", "digest": "abc"}
 CHART["reason"] = "not in the cluster yet"
@@ -93,3 +94,21 @@ def test_first_key_brings_the_library_for_backups_and_a_file_that_check_mode_lac
     for host in values["hosts"].values():
         assert host["backup_lacks"] == (["curl"] if encrypts else ["curl", "python3-cryptography"])
     assert [file["path"] for file in values["planned_files"]] == [ENCRYPTION_FILE] * (encrypts and check_mode)
+
+
+def test_repair_changes_encryption_keys_only_if_its_first_plan_has_said_so():
+    cluster = Life()
+    states = cluster.looks()
+    security = states["cp2"].security
+    restarting = replace(security, keyring=replace(security.keyring, confirmed=False))
+    for host in cluster.control_plane:
+        arguments = {"kube-apiserver": ["v=0", f"encryption-provider-config={ENCRYPTION_FILE}"]}
+        pods = states[host].control_plane | {"arguments": arguments}
+        states = states | {host: replace(states[host], control_plane=pods, security=restarting)}
+
+    def groups(purpose, announced=()):
+        return planned(purpose, cluster, observations=states, announced=announced).groups["cp2"]
+
+    assert "plan_encryption" in groups(mode.BUILD)
+    assert not {"plan_encryption", "plan_encryption_keys"} & set(groups(mode.REPAIR))
+    assert "plan_encryption" in groups(mode.REPAIR, planned(mode.BUILD, cluster, observations=states).changes)

@@ -1,15 +1,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The steps of site.yml, from which the printed list, the result and the digest come."""
 
+import re
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import approval
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.plan import Plan
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.profile_parts import Profile
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site, steps
-from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers import site_plays
+from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster, versions
 
 TIMER = {"installed": True, "runs": True, "status": {"settings": "old", "last": {"path": "a"}}}
 
@@ -58,3 +63,50 @@ def test_manifest_needs_an_approval_unless_it_is_only_compared():
         "apply the manifest base: why",
         "remove the manifest base: why",
     ]
+
+
+def test_each_play_of_site_has_a_step():
+    sources = "".join(path.read_text() for path in Path(steps.__file__).parent.glob("*.py"))
+    groups = {group for play in site_plays.plays() for group in site_plays.groups_of(play) if group.startswith("plan_")}
+    assert groups <= set(re.findall(r'"(plan_\w+)"', sources))
+
+
+def hardened(cluster):
+    given = {"cluster_security_profile": "hardened"}
+    wanted = cluster.wanted(profile=Profile.of(variables.DEFAULTS | given, [], {}, given), certificate_renewal="weekly")
+    return Plan(site.make(wanted, cluster.looks()).work)
+
+
+def test_steps_of_a_new_cluster_are_in_the_order_of_the_plays():
+    cluster = SimulatedCluster(3, 2, version=versions.parse("1.34.3"))
+    plan = hardened(cluster)
+    groups = {"control_plane": cluster.control_plane, "workers": cluster.workers}
+    assert site_plays.steps_out_of_order(groups, plan) == []
+    assert [line for line in approval.lines(plan.changes) if re.search("prepare|initialise|join", line)] == [
+        "Step for cp1, cp2, cp3, w1, w2: prepare the host",
+        "Step for cp1: initialise the cluster",
+        "Step for cp2, cp3: join as control plane",
+        "Step for w1, w2: join as worker",
+    ]
+
+
+def test_new_host_gets_the_profile_without_a_word_of_turning_it_on():
+    changes = hardened(SimulatedCluster(1, 1, version=versions.parse("1.34.3"))).changes
+    assert [change.subject for change in changes if "CIS benchmark" in change.action] == ["cp1", "w1"]
+    assert not [change for change in changes if "turn on" in change.action]
+
+
+def test_lines_keep_the_order_of_equal_steps():
+    changes = [approval.Change(*step) for step in (("a", "reboot"), ("b", "update"), ("c", "reboot"), ("d", "reboot"))]
+    assert approval.lines(changes) == ["Step for a: reboot", "Step for b: update", "Step for c, d: reboot"]
+
+
+def test_stored_approval_covers_the_steps_that_follow_from_its_own():
+    first = [approval.Change("w1", "join as worker", rebuilds=True)]
+    approved = approval.digest("goal", "id", first)
+    stored = approval.record(approved, first)
+    rest = [approval.Change("cp1", "delete images that are no longer needed", covered_by="cluster")]
+    other = [approval.Change("cp1", "prepare the host")]
+    assert not approval.check(approved, approval.digest("goal", "id", rest), rest, stored)
+    assert approval.check(approved, approval.digest("goal", "id", rest), rest, {})
+    assert approval.check(approved, approval.digest("goal", "id", other), other, stored)

@@ -29,8 +29,9 @@ def test_check_mode_has_the_same_steps_and_gives_no_play_a_host():
     asked = request_for(Cluster.of("1.34.3", workers=1), "1.36.2")
     applied, checked = plan(asked, check_mode=False), plan(asked, check_mode=True)
     assert approval.lines(applied.changes) == [
-        "Step for cluster: upgrade the control planes to 1.35.9",
-        "Step for cluster: upgrade the control planes to 1.36.2",
+        "Step for cp1: take a snapshot of etcd, unless this upgrade has one",
+        "Step for cp1, cp2, cp3: upgrade the control plane to 1.35.9",
+        "Step for cp1, cp2, cp3: upgrade the control plane to 1.36.2",
         "Step for cp1, cp2, cp3, w1: drain the node, and upgrade the kubelet from v1.34.3",
     ]
     assert hosts_of(applied, "upgrade_round_2") == ["cp1", "cp2", "cp3"]
