@@ -21,6 +21,7 @@ class ActionModule(PlanAction):
 
     OPTIONS = {
         "scope": {"type": "list", "elements": "str", "required": True},
+        "restarting": {"type": "list", "elements": "str", "required": True},
         "observation": {"type": "str", "required": True},
         "replaces_ca": {"type": "bool", "default": False},
     }
@@ -28,7 +29,7 @@ class ActionModule(PlanAction):
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         inventory = Inventory.of_groups(options["scope"], task_vars, self._templar)
         state = State(wanted_of({**options, "network_objects": []}, inventory), gather(options, task_vars))
-        errors, warnings = restarts.check(state, options["scope"], replaces_ca=options["replaces_ca"])
+        errors, warnings = restarts.check(state, options["restarting"], replaces_ca=options["replaces_ca"])
         for line in report(warnings):
             output.show(line)
         if errors:

@@ -122,12 +122,13 @@ def _steps(state: State, decisions: _Decisions) -> Iterator[Step]:
     any_host = [min(wanted.scope)]  # for plays that delegate all their tasks
 
     yield from rolling.repeated_hooks(upgrade)
-    yield Step("", _hosts_with(decisions.content, "images"), "upgrade_images")
+    yield Step("import images", _hosts_with(decisions.content, "images"), "upgrade_images", covered_by=CLUSTER)
     if upgrade.affects_etcd(wanted):
+        yield Step("take a snapshot of etcd, unless this upgrade has one", decisions.rollback.hosts, covered_by=CLUSTER)
         yield Step("", any_host, "upgrade_snapshot")
     for host, paths in decisions.rollback.obsolete.items():
         for path in paths:
-            yield Step(f"delete the snapshot {path} on {host}", [CLUSTER])
+            yield Step(f"delete the snapshot {path}", [host], covered_by=CLUSTER)
 
     for host, change in upgrade.kube_vip.items():
         lease = " and the default Lease" if change["default_times"] else ""
@@ -142,18 +143,18 @@ def _steps(state: State, decisions: _Decisions) -> Iterator[Step]:
     for host in upgrade.etcd:
         yield Step("upgrade etcd and the kubelet", [host], _leader_last("upgrade_etcd", host, upgrade.etcd))
     for number, (version, hosts) in enumerate(zip(upgrade.path, upgrade.rounds), start=1):
-        yield Step(f"upgrade the control planes to {version}", hosts, f"upgrade_round_{number}", subject=CLUSTER)
+        yield Step(f"upgrade the control plane to {version}", hosts, f"upgrade_round_{number}", covered_by=CLUSTER)
 
     for host in upgrade.runtimes:
         yield Step(f"upgrade the container runtime to {wanted.runtime_of(host).version}", [host], "upgrade_runtime")
-    for host, old_version in upgrade.kubelets.items():
+    for host in upgrade.order.hosts() or upgrade.kubelets:
         group = "upgrade_control_plane" if host in wanted.control_plane else "upgrade_workers"
-        yield Step(f"drain the node, and upgrade the kubelet from {old_version}", [host], group)
+        yield Step(f"drain the node, and upgrade the kubelet from {upgrade.kubelets[host]}", [host], group)
     # Also without other steps, because a run may have been interrupted just before this one.
     ready = [host for host in sorted(wanted.control_plane & wanted.scope) if upgrade.names.get(host) in upgrade.nodes]
     yield Step("", ready, "upgrade_static_pods")
     finished = [host for host in _hosts_with(decisions.content, "old_images") if host not in upgrade.order.later]
-    yield Step("", finished, "upgrade_old_images")
+    yield Step("delete images that are no longer needed", finished, "upgrade_old_images", covered_by=CLUSTER)
 
     for protection in upgrade.protections.brought:
         yield Step(protection.action, sorted(protection.hosts), f"upgrade_{protection.name}")

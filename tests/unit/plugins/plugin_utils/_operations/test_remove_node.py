@@ -173,7 +173,7 @@ def test_node_outside_the_inventory_is_not_contacted() -> None:
     assert (made.target.host, made.target.node, made.refusals) == ("", "w1", [])
     assert made.drains
     assert not made.resets
-    assert "it is not in the inventory" in planned(asked("w1", hosts=hosts)).text
+    assert "it is not in the inventory" in str(planned(asked("w1", hosts=hosts)).changes)
 
 
 @pytest.mark.parametrize(("name", "near"), [("w", "w1"), ("cp", "cp"), ("w11", "w10"), ("w100", "w10"), ("cp4", "cp1")])
@@ -261,7 +261,7 @@ def test_unreachable_host_with_a_ready_node_is_removed_without_reset() -> None:
     assert made.refusals == []
     assert made.drains
     assert not made.resets
-    assert "it does not answer" in planned(asked("w1"), looks={"w1": None}).text
+    assert "it does not answer" in str(planned(asked("w1"), looks={"w1": None}).changes)
     assert any("--limit w1" in line for line in made.afterwards)
 
 
@@ -424,7 +424,7 @@ def test_healthy_nodes_and_members_must_stay_healthy() -> None:
     made = removed(asked("cp1"), frozenset({"cp1", "w2"}))
     assert made.nodes == ["cp2", "cp3", "w1", "w10"]
     assert made.members == ["cp2", "cp3"]
-    assert "2 healthy of 2 voters stay" in planned(asked("cp1"), frozenset({"cp1", "w2"})).text
+    assert "2 healthy of 2 voters stay" in str(planned(asked("cp1"), frozenset({"cp1", "w2"})).changes)
 
 
 # Etcd hosts.
@@ -555,12 +555,12 @@ def test_newest_snapshot_of_each_version_is_copied_before_all_other_steps():
     paths = [f"/var/backups/kubeadm.ha/{'a' * 12}-2026{name}.db" for name in names]
     values = planned(asked("cp3"), looks={"cp3": look("cp3", etcd=EtcdLook(snapshots=tuple(paths)))}).values
     assert (values["heir"], values["rollback_snapshots"]) == ("cp1", [paths[0], paths[2]])
-    assert values["steps"][0] == f"cp3: copy {paths[0]} to cp1"
+    assert values["steps"][0] == f"cp1: copy {paths[0]} from cp3"
 
 
 def test_local_backup_goes_to_a_control_plane_that_stays():
     removal = planned(asked("cp1"), looks={"cp1": look("cp1", backup={"local": ["line/name.tar.age"]})})
-    assert removal.values["steps"][0] == "cp1: copy its newest local backup to cp2, unless cp2 has a newer one"
+    assert removal.values["steps"][0] == "cp2: copy the newest local backup from cp1, unless this host has a newer one"
     assert "remove_node_hand_over" in removal.groups["cp1"]
     assert removed(asked("cp1")).heir == ""
 
