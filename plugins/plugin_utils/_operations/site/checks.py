@@ -44,7 +44,7 @@ from ..._subjects.network import coredns, endpoint, endpoint_move, node_proxies,
 from . import build, kubespray, profile_steps
 from .effective import Effective
 
-_CODES_OF_VERSIONS = ("KubeadmVersion", "KubeletVersion", "KubectlVersion", "HeldPackage", "Downgrade")
+_CODES_OF_VERSIONS = {"KubeadmVersion", "KubeletVersion", "KubectlVersion", "HeldPackage", "Downgrade"}
 
 
 @dataclass(frozen=True)
