@@ -74,7 +74,7 @@ import os
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import images
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import socket_path
 
@@ -102,9 +102,7 @@ def main() -> None:
     )
     wanted, held, applies = module.params["images"], images.held(), not module.check_mode
     if any(image["key"] != os.path.basename(image["key"]) or not image["names"] for image in wanted):
-        module.fail_json(
-            msg="images: found an invalid entry, expected a file name and names [InvalidVariable]. Correct it."
-        )
+        fail(module, "images: found an invalid entry, expected a file name and names [InvalidVariable]. Correct it.")
     store = images.Images(module, socket_path(module.params["socket"]))
     new = [image for image in wanted if not image["names"][-1].endswith(f"@{held.get(image['key'])}")]
     obsolete_keys = sorted(held.keys() - {image["key"] for image in wanted}) if module.params["exclusive"] else []

@@ -61,7 +61,8 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document, RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure, Refusal, message
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods, blocked_network
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns as cluster_dns
@@ -175,7 +176,7 @@ def main() -> None:
                 spread.run(module.params["timeout_seconds"], network.is_blocked)
             changed = bool(moved)
     except (RequestFailed, Failure, ValueError) as error:
-        module.fail_json(msg=message(error), changed=bool(moved), moved=moved)
+        fail(module, error, changed=bool(moved), moved=moved)
     if spread.refused:
         module.warn(
             f"cluster DNS: found a refused eviction ({spread.refused}), expected a moved pod [ClusterDNSOnOneNode]. "

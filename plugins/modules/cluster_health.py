@@ -147,6 +147,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
@@ -317,17 +318,17 @@ def main() -> None:
         time.sleep(1)
     if problems and not module.check_mode:
         evicted = partial(awaited_pods.of_workloads, workloads=module.params["workloads"])
-        module.fail_json(msg=awaited_pods.explain(problems, evicted, awaited_pods.of_system))
+        fail(module, awaited_pods.explain(problems, evicted, awaited_pods.of_system))
     try:
         if module.params["leaders"] and not module.check_mode:
             problems = leaders.wait_for(kube_api.local_admin(), components.electing(), module.params["timeout_seconds"])
             if problems:
-                module.fail_json(msg=awaited_pods.explain(problems, awaited_pods.of_system))
+                fail(module, awaited_pods.explain(problems, awaited_pods.of_system))
         found["workloads"] = pods.workloads_on(kube_api.local_admin(), module.params["drains"])
         found["user_bindings"] = [one.as_dict() for one in users.bound(kube_api.local_admin())]
     except RequestFailed as error:
         if not module.check_mode:
-            module.fail_json(msg=error.explained())
+            fail(module, error)
         found.update(user_bindings=[], workloads={})
     for problem in warnings + cluster_dns.crowding(found["dns"]) + network_policies.ignored(found["network"]):
         module.warn(str(problem))

@@ -77,11 +77,11 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
     CLUSTER,
     Problem,
     Refusal,
-    message,
     refuse,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
@@ -208,7 +208,7 @@ def main() -> None:
             with alone(module.check_mode):
                 done, after = work.run(), work.look()
     except (KubeadmFailed, RequestFailed, Refusal, OSError) as error:
-        module.fail_json(msg=message(error), **result)
+        fail(module, error, **result)
     for problem in maintenance.warnings(after):
         module.warn(str(problem))
     module.exit_json(

@@ -47,14 +47,14 @@ import os
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed as backup
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._takeover import reading
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec={"timeout_seconds": {"type": "int", "default": 5}}, supports_check_mode=True)
     if os.geteuid() != 0:
-        module.fail_json(msg=f"user: found uid {os.geteuid()}, expected root [Root]. Set become: true.")
+        fail(module, f"user: found uid {os.geteuid()}, expected root [Root]. Set become: true.")
     with reported(module):
         observation = reading.observe(module.run_command, module.params["timeout_seconds"])
     module.exit_json(found=json.dumps({**observation, "backup_store": backup.configured_store()}))

@@ -112,7 +112,7 @@ from functools import partial
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm import change, releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods, blocked_release
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
@@ -145,8 +145,9 @@ def main() -> None:
     try:
         values = json.loads(base64.b64decode(options["packed_values"])) if options["packed_values"] else {}
     except ValueError:
-        module.fail_json(
-            msg="packed_values: found another value, expected a JSON object in base64 [InvalidVariable]. Correct it."
+        fail(
+            module,
+            "packed_values: found another value, expected a JSON object in base64 [InvalidVariable]. Correct it.",
         )
     with reported(module), alone(module.check_mode, path=change.LOCK) as lock:
         if options["state"] == "present" and not options["digest"]:
@@ -158,10 +159,11 @@ def main() -> None:
             action = release.make()
         except change.WaitFailed as failure:
             release_pods = partial(awaited_pods.of_namespace, namespace=options["namespace"])
-            module.fail_json(
-                msg=awaited_pods.explain(
+            fail(
+                module,
+                awaited_pods.explain(
                     failure.problems, release_pods, awaited_pods.of_system, hide=release.without_values
-                )
+                ),
             )
     module.exit_json(changed=bool(action), action=action, diff=release.diffs)
 

@@ -35,6 +35,7 @@ RETURN = r""" # """
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed, difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail
 from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt
 
 
@@ -49,9 +50,10 @@ def main() -> None:
         if not module.check_mode:
             apt.run(module, [*apt.CONFIGURE], module.params["timeout_seconds"])
     except ChangeFailed as error:
-        module.fail_json(
-            msg="dpkg: found an interrupted installation, expected a complete one [InterruptedPackages]. Correct the "
-            f"cause in the output of `dpkg --configure -a`:\n{error}"
+        fail(
+            module,
+            "dpkg: found an interrupted installation, expected a complete one [InterruptedPackages]. Correct the "
+            f"cause in the output of `dpkg --configure -a`:\n{error}",
         )
     module.exit_json(changed=True, diff=[difference(apt.NOTES, "interrupted", "done")])
 

@@ -72,7 +72,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import (
     guarded,
@@ -259,7 +259,7 @@ def main() -> None:
                 "Correct the cause below, and run the same command again. It continues with this host.",
                 code="KubeadmUpgrade",
             )
-            module.fail_json(msg=f"{problem}\n{error}")
+            fail(module, f"{problem}\n{error}")
     module.exit_json(**result)
 
 

@@ -62,7 +62,7 @@ import json
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import apply as kube_objects
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 
@@ -79,8 +79,8 @@ def main() -> None:
     try:
         wanted = module.params["objects"] + (json.loads(base64.b64decode(packed)) if packed else [])
     except ValueError:
-        module.fail_json(
-            msg="packed_objects: found another value, expected a JSON list in base64 [InvalidVariable]. Correct it."
+        fail(
+            module, "packed_objects: found another value, expected a JSON list in base64 [InvalidVariable]. Correct it."
         )
     if module.check_mode and not kube_api.has_admin():
         # There is no cluster yet. A run creates it before this module, so none of these objects exists.
@@ -93,7 +93,7 @@ def main() -> None:
         cluster = kube_objects.Objects(kube_api.local_admin(), wanted, check_mode=module.check_mode)
         cluster.keep()
     if cluster.refused:
-        module.fail_json(msg="\n".join(cluster.refused), changed=bool(cluster.changed), changed_objects=cluster.changed)
+        fail(module, "\n".join(cluster.refused), changed=bool(cluster.changed), changed_objects=cluster.changed)
     module.exit_json(changed=bool(cluster.changed), changed_objects=cluster.changed, diff=cluster.diffs)
 
 

@@ -72,7 +72,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.names import find_address, is_loopback_endpoint
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import apply as kube_objects
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import bridge
@@ -141,7 +141,7 @@ def permit(module: AnsibleModule) -> ActionsAndDiffs:
     cluster = kube_objects.Objects(kube_api.local_admin(), PERMISSIONS, check_mode=module.check_mode)
     cluster.keep()
     if cluster.refused:
-        module.fail_json(msg="\n".join(cluster.refused))
+        fail(module, "\n".join(cluster.refused))
     return cluster.changed, cluster.diffs
 
 

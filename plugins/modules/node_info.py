@@ -428,7 +428,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed as backup
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, repeated, versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed as coredns
 from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts, machine, preparation
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import firewall, opening
@@ -480,7 +480,7 @@ def main() -> None:
     )
     options = module.params
     if os.geteuid() != 0:
-        module.fail_json(msg=f"user: found uid {os.geteuid()}, expected root [Root]. Set become: true.")
+        fail(module, f"user: found uid {os.geteuid()}, expected root [Root]. Set become: true.")
     with reported(module):
         version = versions.parse(options["version"])
     started = time.time()  # after the timeouts of a faulty host, its clock would seem to be ahead
@@ -533,9 +533,10 @@ def main() -> None:
         found["virtual_ip"] = probing.result()
     except OSError as error:
         reason = error.strerror or error
-        module.fail_json(
-            msg=f"{options['virtual_ip']}: found an error ({reason}), expected ARP or neighbor discovery to work "
-            "[NetworkError]. Check the interface."
+        fail(
+            module,
+            f"{options['virtual_ip']}: found an error ({reason}), expected ARP or neighbor discovery to work "
+            "[NetworkError]. Check the interface.",
         )
     if proxy := options["local_proxy"]:
         found["address"] = facts.address_towards(proxy["towards"], ipv6=proxy["ipv6"])

@@ -79,6 +79,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document, RequestFailed
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.node_labels import (
@@ -163,7 +164,7 @@ def main() -> None:
                 if change:
                     changes[one.name] = change
     except (RequestFailed, Refusal) as error:
-        module.fail_json(msg=error.explained(), changed=bool(changes), changed_nodes=sorted(changes))
+        fail(module, error, changed=bool(changes), changed_nodes=sorted(changes))
     diff = [difference(f"node {name}", change.before, change.after) for name, change in sorted(changes.items())]
     module.exit_json(changed=bool(changes), changed_nodes=sorted(changes), diff=diff)
 

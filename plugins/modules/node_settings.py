@@ -120,6 +120,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import Change, ChangeFailed, file_change
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail
 from ansible_collections.kubeadm.ha.plugins.module_utils._system import (
     logind,
     platforms,
@@ -364,13 +365,13 @@ def main() -> None:
             *host.hosts(options["hosts"], complete=options["hosts_complete"]),
         ]
         if host.problems:
-            module.fail_json(msg="\n".join(host.problems), changes=[])
+            fail(module, "\n".join(host.problems), changes=[])
         for change in wanted:
             if not module.check_mode:
                 change.apply()
             made.append(change)
     except (ChangeFailed, OSError, ValueError) as error:
-        module.fail_json(msg=str(error), changes=[change.subject for change in made])
+        fail(module, str(error), changes=[change.subject for change in made])
     module.exit_json(
         changed=bool(made), changes=[change.subject for change in made], diff=[change.diff() for change in made]
     )

@@ -139,6 +139,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN, read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import hand_edits
 from ansible_collections.kubeadm.ha.plugins.module_utils._system.systemd import Service, ServiceFailed, runs
@@ -273,9 +274,9 @@ def main() -> None:
             if lacking:
                 service.fail(f"{lacking.text} after {', '.join(service.actions)}")
     except (ServiceFailed, Refusal) as error:
-        module.fail_json(msg=str(error))
+        fail(module, str(error))
     except ValueError as error:
-        module.fail_json(msg=f"listens_on: {error}")
+        fail(module, f"listens_on: {error}")
     module.exit_json(changed=bool(service.actions), actions=service.actions, diff=service.diffs)
 
 

@@ -63,7 +63,7 @@ from dataclasses import dataclass
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure
 from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import virtual_ip_probe
 
@@ -156,7 +156,7 @@ def main() -> None:
                 f"found it on {seen}, expected it on exactly one host [VirtualIPOwner]. See keepalived's journal, and "
                 "allow VRRP (IP protocol 112) between the load balancers."
             )
-        module.fail_json(msg=f"{address}: {problem}")
+        fail(module, f"{address}: {problem}")
     result = {"has_address": seen.has_address, "answered_by": list(seen.answered_by)}
     module.exit_json(**result)
 

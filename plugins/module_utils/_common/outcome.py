@@ -26,7 +26,7 @@ NO_CRYPTOGRAPHY = (
 def require_cryptography(module: AnsibleModule, import_error: str | None) -> None:
     """End the module if there was an error at the import of cryptography. Check mode works without it."""
     if import_error and not module.check_mode:
-        module.fail_json(msg=NO_CRYPTOGRAPHY, exception=import_error)
+        fail(module, NO_CRYPTOGRAPHY, exception=import_error)
 
 
 def require_yaml(module: AnsibleModule) -> None:
@@ -45,7 +45,7 @@ def reported(module: AnsibleModule) -> Iterator[None]:
         fail(module, error)
 
 
-def fail(module: AnsibleModule, error: Exception | str, **values: Any) -> None:
+def fail(module: AnsibleModule, error: Exception | str, /, **values: Any) -> None:
     """End the module with an error, as text in ``msg`` and as data in ``problems``. It also returns these values."""
     if isinstance(error, Refusal):
         # Checks of files leave the name of the host empty.

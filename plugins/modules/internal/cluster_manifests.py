@@ -62,7 +62,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
     CLUSTER,
     Problem,
@@ -110,7 +110,7 @@ def main() -> None:
             if not change.objects or module.check_mode:
                 raise
             message = f"{describe(refusal.problems)}\nBefore this error, the run has changed {some(change.objects)}."
-            module.fail_json(msg=message, changed=True, changed_objects=change.objects, diff=change.diffs)
+            fail(module, message, changed=True, changed_objects=change.objects, diff=change.diffs)
     if change.untouched:
         action = "They stay as they are, because their entry has once. Check that they have the fields that you need."
         found = f"that {some(change.untouched)} existed already"

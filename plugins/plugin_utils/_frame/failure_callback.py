@@ -130,7 +130,7 @@ class FailureCallback(CallbackBase):
         if notes["status"] in ("started", "failed") and not context.CLIARGS.get("check"):
             repetition = asdict(advice.Command(notes["operation"], repeat=True))
             run_notes.add(status="failed", next=notes.get("next") or repetition)
-        else:
+        elif notes["status"] != "done":  # a health report is done, whatever it has found
             run_notes.add(status="refused")
         for name, value in operation_result.publish()["ansible_stats"]["data"].items():
             self._statistics.set_custom_stats(name, value)

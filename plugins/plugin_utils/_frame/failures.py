@@ -47,9 +47,9 @@ class FailedTask:
 class _Handled:
     """A failure after which the run has gone on. A later task can end the run with its message."""
 
-    host: str
     message: str
     problems: list[Problem]
+    is_hidden: bool = False
 
 
 class Failures:
@@ -58,7 +58,7 @@ class Failures:
     def __init__(self) -> None:
         self._causes: list[Problem] = []
         self._consequences: list[Problem] = []
-        self._handled: list[_Handled] = []
+        self._handled: dict[str, list[_Handled]] = {}
 
     @property
     def errors(self) -> list[Problem]:
@@ -67,10 +67,11 @@ class Failures:
 
     def add_handled(self, task: FailedTask) -> None:
         """Remember a failure that is ignored or rescued. It is no error of the run."""
-        for item in task_errors.failed_items(task.result):
-            self._handled.append(_Handled(task.host, task_errors.message(item), replace(task, result=item).problems))
         problems = self._passed_on(task) or task.problems
-        self._handled.append(_Handled(task.host, task_errors.message(task.result), problems))
+        of_host = self._handled.setdefault(task.host, [])
+        for item in task_errors.failed_items(task.result):
+            of_host.append(_Handled(task_errors.message(item), replace(task, result=item).problems))
+        of_host.append(_Handled(task_errors.message(task.result), problems, is_hidden="censored" in task.result))
 
     def add(self, task: FailedTask, refusals: Sequence[Problem] = ()) -> None:
         """Add a failure that ends the run for its host.
@@ -97,19 +98,21 @@ class Failures:
 
     def _passed_on(self, task: FailedTask) -> list[Problem]:
         """Return the problems of the earlier failure that this task reports, with the advice that it adds."""
-        if not task.only_reports:
+        of_host = self._handled.get(task.host)
+        if not task.only_reports or not of_host:
             return []
         message = task_errors.message(task.result)
-        of_host = [handled for handled in self._handled if handled.host == task.host]
-        for handled in reversed(self._handled + of_host):
+        for handled in reversed(of_host):
             if handled.message and message.startswith(handled.message):
                 advice = message.removeprefix(handled.message)
                 *others, last = handled.problems
                 return [*others, replace(last, action=last.action + advice)]
         verdict = task.problems[0]
-        if verdict.code in _OF_RESCUES and of_host:
+        if verdict.code in _OF_RESCUES:
             causes = "; ".join(f"{cause.subject}: {cause.found}" for cause in of_host[-1].problems)
             return [replace(verdict, found=f"{verdict.found} ({causes})")]
+        if verdict.code in task_errors.GENERAL_CODES and of_host[-1].is_hidden:  # the message can be the hidden one
+            return of_host[-1].problems
         return []
 
 
