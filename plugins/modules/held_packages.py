@@ -93,6 +93,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
     file_change,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail
 from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt, errors, openpgp, sources
 
 # From Debian 13 on, apt refuses signatures of version 3, and SHA-1. Source: kubernetes/release#3869.
@@ -373,7 +374,7 @@ def main() -> None:
     try:
         packages.bring_about()
     except (ChangeFailed, OSError) as error:
-        module.fail_json(msg=str(error), actions=packages.actions)
+        fail(module, str(error), actions=packages.actions)
     module.exit_json(changed=bool(packages.actions), actions=packages.actions, diff=packages.diffs)
 
 

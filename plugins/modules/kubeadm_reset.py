@@ -114,7 +114,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import (
     read_text,
     write_atomic,
 )
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import require_yaml
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, require_yaml
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import describe, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.yaml_text import Malformed
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import opening
@@ -715,15 +715,17 @@ def main() -> None:
     require_yaml(module)
     wanted, ids = module.params["cluster_id"], []
     if not wanted and not module.check_mode:
-        module.fail_json(
-            msg="cluster_id: found none, expected the ID of the cluster to remove [Confirmation]. reset.yml prints it."
+        fail(
+            module,
+            "cluster_id: found none, expected the ID of the cluster to remove [Confirmation]. reset.yml prints it.",
         )
     try:
         with alone(module.check_mode) as lock:
             ids = cluster_ids(wanted)
             if wanted and {*ids} - {wanted}:
-                module.fail_json(
-                    msg=f"cluster: found {', '.join(ids)} on this host, expected {wanted} [ForeignCluster]. Exclude "
+                fail(
+                    module,
+                    f"cluster: found {', '.join(ids)} on this host, expected {wanted} [ForeignCluster]. Exclude "
                     "this host from the run, or use the ID of its cluster.",
                     cluster_ids=ids,
                 )
@@ -733,7 +735,7 @@ def main() -> None:
             if changes and not module.check_mode:
                 changes = bring_about(reset, changes)
     except (ChangeFailed, KubeadmFailed, Malformed, ValueError, OSError) as error:
-        module.fail_json(msg=str(error), cluster_ids=ids)
+        fail(module, str(error), cluster_ids=ids)
     module.exit_json(
         changed=bool(changes),
         cluster_ids=ids,

@@ -118,6 +118,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, download
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed, difference
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import without_secrets
 from ansible_collections.kubeadm.ha.plugins.module_utils._system import platforms
 
@@ -297,7 +298,7 @@ def main() -> None:
             if not module.check_mode:
                 installer.install(binary)
         except (ChangeFailed, OSError, tarfile.TarError) as error:
-            module.fail_json(msg=str(error), installed=installed[:-1])
+            fail(module, str(error), installed=installed[:-1])
     module.exit_json(changed=bool(diffs), installed=installed, architecture=platforms.architecture(), diff=diffs)
 
 

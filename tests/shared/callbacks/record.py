@@ -48,8 +48,15 @@ class CallbackModule(CallbackBase):
             "subjects": sorted(_subjects(returned)),
             "result": dict(returned),
         }
-        with open(os.environ["KUBEADM_HA_RECORD"], "a", encoding="utf-8") as stream:
-            stream.write(json.dumps(line, default=str) + "\n")
+        self._last_line = line
+        _write(line)
+
+    def v2_playbook_on_stats(self, stats: Any) -> None:
+        """After a failure, no task has returned the final result. It gets a line like that of a task."""
+        if stats.failures or stats.dark:
+            returned = {"ansible_stats": {"data": stats.custom.get("_run", {})}}
+            task = {"task": "statistics", "module": "ansible.builtin.set_stats", "on": "localhost", "outcome": "ok"}
+            _write({**self._last_line, **task, "changed": False, "subjects": [], "result": returned})
 
     def v2_playbook_on_play_start(self, play: Any) -> None:
         self._play_name = play.get_name()
@@ -71,6 +78,11 @@ class CallbackModule(CallbackBase):
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
         self._keep("unreachable", result)
+
+
+def _write(line: dict[str, Any]) -> None:
+    with open(os.environ["KUBEADM_HA_RECORD"], "a", encoding="utf-8") as stream:
+        stream.write(json.dumps(line, default=str) + "\n")
 
 
 def _module(task: Any) -> str:
