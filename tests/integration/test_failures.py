@@ -32,6 +32,13 @@ KINDS: dict[str, tuple[dict[str, Any], str, str]] = {
     "include": ({"include_tasks": "absent.yml"}, "TaskFailed", "absent.yml"),
     "ours": ({"kubeadm.ha.virtual_ip_info": {}}, "TaskFailed", "missing required arguments"),
 }
+WITHOUT_PYTHON = {
+    "ansible_python_interpreter": "/nonexistent/python3",
+    "cluster_kubernetes_version": "1.34.3",
+    "cluster_control_plane_endpoint": "127.0.0.1:1",
+    "cluster_network_policy": False,
+    "reset_confirm": "0123456789ab",
+}
 HANDLED = [
     {"fail": {}, "ignore_errors": True},
     {"ping": {}, "vars": SILENT, "ignore_unreachable": True},
@@ -127,13 +134,14 @@ def test_failure_in_the_plan_of_an_installed_playbook_is_a_refusal(tmp_path: Pat
 
 @pytest.mark.parametrize("book", ["etcd_maintenance", "reset", "self_hosting", "site"])
 def test_host_that_cannot_run_modules_is_one_error(tmp_path: Path, book: str) -> None:
-    variables = {
-        "ansible_python_interpreter": "/nonexistent/python3",
-        "cluster_kubernetes_version": "1.34.3",
-        "cluster_control_plane_endpoint": "127.0.0.1:1",
-        "cluster_network_policy": False,
-        "reset_confirm": "0123456789ab",
-    }
-    done = run(tmp_path, f"kubeadm.ha.{book}", [], "--check", "-e", json.dumps(variables))
+    done = run(tmp_path, f"kubeadm.ha.{book}", [], "--check", "-e", json.dumps(WITHOUT_PYTHON))
     (error,) = done.errors
     assert (done.result["status"], error["host"], "/nonexistent/python3" in error["found"]) == ("refused", "cp1", True)
+
+
+def test_errors_of_a_failed_health_report_are_its_findings(tmp_path: Path) -> None:
+    write_ssh_that_fails(tmp_path)
+    silent = {"ansible_connection": "ssh", "ansible_ssh_executable": str(tmp_path / "ssh")}
+    done = run(tmp_path, "kubeadm.ha.health", [], "-e", json.dumps(WITHOUT_PYTHON | silent))
+    assert (done.result["status"], done.result["outcome"]) == ("done", "failed")
+    assert [(error["host"], error["code"]) for error in done.errors] == [("cp1", "Unreachable")]

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
@@ -29,6 +29,7 @@ class Evaluation:
         warnings: of waivers for codes that do not exist.
         next_command: repairs the findings that the user has not waived.
         fails: whether the run fails, according to ``health_fail_on``.
+        errors: the findings because of which it fails.
     """
 
     report: dict[str, Any]
@@ -36,6 +37,7 @@ class Evaluation:
     warnings: list[Problem]
     next_command: advice.Command | None
     fails: bool
+    errors: list[Problem]
 
 
 def evaluate(request: Request) -> Evaluation:
@@ -55,6 +57,13 @@ def evaluate(request: Request) -> Evaluation:
         warnings=list(codes.unknown_waivers(request.waivers)),
         next_command=_next_command(request, findings),
         fails=health["status"] in report.FAILS_ON[request.fail_on],
+        errors=[
+            Problem(**{field.name: record[field.name] for field in fields(Problem)})
+            for record in health["findings"]
+            if record["status"] in report.FAILS_ON[request.fail_on]
+            and not record["waived"]
+            and "cause_code" not in record
+        ],
     )
 
 
