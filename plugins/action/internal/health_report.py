@@ -45,6 +45,7 @@ class ActionModule(action.PlanAction):
         for warning in health.warnings:
             output.warn(warning)
         run_notes.add(status="done", next=vars(health.next_command) if health.next_command else None)
+        action.note_errors(health.errors)
         paths = []
         if options["directory"] and not self._task.check_mode:
             files = formats.files(health.report, warnings_fail=options["fail_on"] == "warn")
