@@ -29,7 +29,7 @@ from ansible.plugins.connection import ConnectionBase
 
 NOW = b'"NOW"'
 # As ansible-core 2.19 and 2.18 name the module in their wrapper.
-MODULE = re.compile(rb"(?:\nansible_module='|mkdtemp\(prefix='ansible_)(?:\w+\.)*(\w+?)(?:_payload_)?'[,)]")
+MODULE = re.compile(rb"(?:\nansible_module='|mkdtemp\(prefix='ansible_(?:' \+ ')?)(?:\w+\.)*(\w+?)(?:_payload_)?'[,) ]")
 
 
 class Connection(ConnectionBase):
@@ -41,6 +41,8 @@ class Connection(ConnectionBase):
         super().exec_command(cmd, in_data=in_data, sudoable=sudoable)
         if "echo FOUND" in cmd:
             return 0, b"PLATFORM\nLinux\nFOUND\n/usr/bin/python3\nENDFOUND".removeprefix(_unwanted(cmd)), b""
+        if b"osrelease_content" in (in_data or b""):  # ansible-core 2.18 also asks for the distribution
+            return 0, b'{"platform_dist_result": ["debian", "12", ""]}', b""
         named = MODULE.search(in_data or b"")
         module, folder = named[1].decode() if named else "", Path(self.get_option("answers"))
         for path in (folder / module / f"{self.get_option('name')}.json", folder / f"{module}.json"):
