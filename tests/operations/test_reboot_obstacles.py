@@ -106,7 +106,7 @@ def test_volume_of_a_pod_on_a_disk_that_was_mounted_by_hand_is_refused():
     assert messages(run) == {("cp2", "/mnt", "MountAtBoot")}, run.output[-6000:]
 
 
-def test_preview_finds_updates_that_the_old_lists_lack():
+def test_preview_finds_the_updates_that_the_run_installs():
     source = "/etc/apt/sources.list.d/demo.list"
     worker, lists = host("w1"), "ls -l --full-time /var/lib/apt/lists"
     worker.check_output(PACKAGE.format(1) + "dpkg -i demo.deb\n" + PACKAGE.format(2))
@@ -114,7 +114,21 @@ def test_preview_finds_updates_that_the_old_lists_lack():
         before = worker.check_output(lists)
         preview = succeed(reboot("--check", "--limit", "w1", "-e", "reboot_update=true"))
         assert worker.check_output(lists) == before
+        approval = f"cluster_approved_plan={preview.result['digest']}"
+        succeed(reboot("--limit", "w1", "-e", "reboot_update=true", "-e", approval))
+        assert worker.package("demo").version == "2"
     assert re.search(r"w1 +updates of .*demo", preview.output), preview.output[-3000:]
+
+
+def test_mount_unit_passes_only_while_it_is_enabled():
+    keys, unit = "/etc/kubernetes/pki", "etc-kubernetes-pki.mount"
+    text = f"[Mount]\\nWhat=/srv/disk\\nWhere={keys}\\nOptions=bind\\n[Install]\\nWantedBy=local-fs.target\\n"
+    install = f"cp -a {keys} /srv/disk && printf '{text}' > /etc/systemd/system/{unit} && systemctl enable --now {unit}"
+    with changed(("w2", install, f"rm /etc/systemd/system/{unit} && {UNMOUNT.format(keys)}")):
+        assert messages(succeed(reboot(*FORCED, "--limit", "w2"))) == set()
+        assert host("w2").mount_point(keys).exists
+        host("w2").check_output(f"systemctl disable {unit}")
+        assert messages(reboot("--check", *FORCED, "--limit", "w2")) == {("w2", keys, "MountAtBoot")}
 
 
 def test_host_that_stays_off_ends_the_run_with_advice():
