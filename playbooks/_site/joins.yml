@@ -55,6 +55,31 @@
       no_log: true # it returns the credentials
       register: cluster_join_credentials
 
+# A repair or a restore brings back each host that can join.
+- name: Rehearse the joins on all hosts at once
+  hosts: plan_join
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  tasks:
+    - name: Rehearse the join, and keep an error until the credentials are deleted
+      ignore_unreachable: true # the join reports it
+      when: cluster_plan_made.mode == 'build'
+      block:
+        - name: Let kubeadm rehearse the join
+          ansible.builtin.import_tasks: tasks/join.yml
+          vars:
+            __control_plane_join_rehearse: true
+            __worker_join_rehearse: true
+      rescue:
+        - name: Keep the error of the rehearsal
+          ansible.builtin.set_fact:
+            __site_rehearsal_failure: "{{ ansible_failed_result.msg }}"
+
+    - name: Collect the errors of all hosts
+      ansible.builtin.set_fact:
+        __site_join_refusals: "{{ ansible_play_hosts | map('extract', hostvars) | map(attribute='__site_rehearsal_failure', default='') | select | list }}"
+      run_once: true
+
 - name: Join control planes and workers in parallel
   hosts: plan_join_control_plane:plan_join # the later batches of workers then have all API servers
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
@@ -64,6 +89,7 @@
   tasks:
     - name: Join the node, and keep an error until the credentials are deleted
       ignore_unreachable: true # otherwise, the run could end before it deletes the credentials
+      when: __site_join_refusals is falsy
       block:
         - name: Renew credentials that expire soon
           kubeadm.ha.join_credentials:
@@ -75,23 +101,8 @@
             ansible_pipelining: true # otherwise Ansible writes them to a temporary file on the host
           when: now(utc=true).strftime('%Y-%m-%dT%H:%M:%SZ') > cluster_join_credentials.renew_after | default('none')
 
-        - name: Join the node as a control plane or a worker
-          ansible.builtin.include_role:
-            name: "kubeadm.ha.{{ cluster_plan_made.hosts[inventory_hostname].join_role }}"
-          vars:
-            __control_plane_join_has_files: true
-            control_plane_join_credentials: "{{ cluster_join_credentials }}"
-            control_plane_join_node_name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
-            control_plane_join_address: "{{ cluster_plan_made.hosts[inventory_hostname].address }}"
-            control_plane_join_node_ip: "{{ cluster_plan_made.hosts[inventory_hostname].node_ip }}"
-            control_plane_join_resolv_conf: "{{ cluster_plan_made.hosts[inventory_hostname].resolv_conf }}"
-            control_plane_join_external_etcd: "{{ cluster_plan_made.etcd.external }}"
-            worker_join_credentials: "{{ cluster_join_credentials }}"
-            worker_join_node_name: "{{ cluster_plan_made.hosts[inventory_hostname].node_name }}"
-            worker_join_node_ip: "{{ cluster_plan_made.hosts[inventory_hostname].node_ip }}"
-            worker_join_resolv_conf: "{{ cluster_plan_made.hosts[inventory_hostname].resolv_conf }}"
-            __control_plane_join_plan: "{{ cluster_plan_made.hosts[inventory_hostname] }}"
-            __worker_join_plan: "{{ cluster_plan_made.hosts[inventory_hostname] }}"
+        - name: Join the node
+          ansible.builtin.import_tasks: tasks/join.yml
 
         - name: Fail for a host that became unreachable
           ansible.builtin.fail:
@@ -114,6 +125,12 @@
         token_id: "{{ cluster_join_credentials.token_id | default(omit) }}"
       delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
+
+    - name: End the run if a rehearsal has failed
+      ansible.builtin.fail:
+        msg: "The run has stopped.\n{{ __site_join_refusals | join('\n') }}"
+      run_once: true
+      when: __site_join_refusals is truthy
 
     - name: Fail if a join has failed
       ansible.builtin.fail:

@@ -37,10 +37,41 @@
         - name: Upgrade the control plane pods
           kubeadm.ha.kubeadm_upgrade:
             version: "{{ upgrade_version }}"
-            ignore_preflight_errors: "{{ cluster_kubeadm_ignore_preflight_errors | default([]) }}"
+            ignore_preflight_errors: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) + __upgrade_verdict.ignored }}"
       rescue:
         - name: End the run with the command for a rollback
           ansible.builtin.import_tasks: tasks/advise_rollback.yml
+
+- name: Rehearse the second version on all hosts
+  hosts: upgrade_rehearsal_2
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    __upgrade_rehearsal: "{{ upgrade_made.rehearsals[1] }}"
+  tasks: &rehearsal
+    - name: Rehearse, or say how to roll back
+      block:
+        - name: Wait until all control planes are healthy
+          ansible.builtin.import_tasks: tasks/wait_until_healthy.yml
+          delegate_to: "{{ upgrade_made.api_host }}"
+          run_once: true
+
+        - name: Let the new kubeadm rehearse its step
+          ansible.builtin.import_tasks: tasks/rehearse.yml
+      rescue: &advice
+        - name: End the run with the command for a rollback
+          ansible.builtin.import_tasks: tasks/advise_rollback.yml
+
+- name: Try the images of the second version
+  hosts: upgrade_round_2
+  gather_facts: false
+  any_errors_fatal: true
+  tasks: &images
+    - name: Try the images, or say how to roll back
+      block:
+        - name: Try the images of this version
+          ansible.builtin.import_tasks: tasks/try_images.yml
+      rescue: *advice
 
 - name: Upgrade the control plane pods to the second version, one host at a time
   hosts: upgrade_round_2
@@ -52,6 +83,20 @@
   vars:
     upgrade_version: "{{ upgrade_made.path[1] }}"
   tasks: *round
+
+- name: Rehearse the third version on all hosts
+  hosts: upgrade_rehearsal_3
+  gather_facts: false
+  any_errors_fatal: true
+  vars:
+    __upgrade_rehearsal: "{{ upgrade_made.rehearsals[2] }}"
+  tasks: *rehearsal
+
+- name: Try the images of the third version
+  hosts: upgrade_round_3
+  gather_facts: false
+  any_errors_fatal: true
+  tasks: *images
 
 - name: Upgrade the control plane pods to the third version, one host at a time
   hosts: upgrade_round_3

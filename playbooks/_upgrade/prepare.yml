@@ -24,6 +24,14 @@
         files: "{{ upgrade_made.images[inventory_hostname] }}"
         socket: "{{ cluster_cri_socket | default(omit, true) }}"
 
+- name: Try the images of the control planes before the first restart
+  hosts: upgrade_round_1
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Try the images of the first version
+      ansible.builtin.import_tasks: tasks/try_images.yml
+
 - name: Pull on all hosts before the first restart
   hosts: upgrade_round_1:upgrade_control_plane:upgrade_workers:upgrade_etcd:upgrade_etcd_last:upgrade_network_first:upgrade_network_last
   gather_facts: false

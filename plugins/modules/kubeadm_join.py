@@ -81,6 +81,14 @@ options:
     description: More fields of the JoinConfiguration for this node (C(kubeadm.k8s.io/v1beta4)).
     type: dict
     default: {}
+  rehearse:
+    description:
+      - Do not join, but fail if the join would fail. The module checks that the join can write its files.
+      - kubeadm runs its checks and its dry run on copies of the host's files, and pulls the images of a control plane.
+        This is left out in check mode, and after an interrupted join.
+    type: bool
+    default: false
+    version_added: 2.0.0
 """
 
 EXAMPLES = r"""
@@ -106,6 +114,7 @@ import glob
 import os
 import time
 from collections.abc import Iterable
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -136,6 +145,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import clie
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import join_check, join_tokens
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
+from ansible_collections.kubeadm.ha.plugins.module_utils._rehearsal import causes, copies
+from ansible_collections.kubeadm.ha.plugins.module_utils._rehearsal import host as host_rehearsal
+from ansible_collections.kubeadm.ha.plugins.module_utils._rehearsal import join as join_rehearsal
 
 
 def decide(options: dict[str, Any]) -> tuple[str, str]:
@@ -297,6 +309,50 @@ def missing_keys(options: dict[str, Any]) -> list[Problem]:
     return [Problem(options["node_name"], path, "no file", "that of the other control planes", action, "MissingFiles")]
 
 
+def secrets_of(options: dict[str, Any], token: join_tokens.Token) -> list[str]:
+    return [secret for secret in (str(token), token.secret, options["certificate_key"]) if secret]
+
+
+def ignored_checks(options: dict[str, Any]) -> list[str]:
+    ignored = [*options["ignore_preflight_errors"]]
+    if restore_record.read().get("reused") and "all" not in map(str.lower, ignored):
+        # They can have static pods of the user, and the former data of etcd.
+        folders = (constants.MANIFESTS, etcd_join.data_dir(options["cluster_configuration"]))
+        ignored += [f"DirAvailable-{folder.replace('/', '-')}" for folder in folders]
+    return ignored
+
+
+def rehearse(module: AnsibleModule, kubeadm: Kubeadm, options: dict[str, Any], *, is_new: bool) -> None:
+    """Raise a Refusal with all that would stop the join."""
+    own_member = options["control_plane"] and not options["external_etcd"]
+    planned = join_rehearsal.writes(etcd_join.data_dir(options["cluster_configuration"]) if own_member else "")
+    ignored = ignored_checks(options)
+    errors, warnings = host_rehearsal.obstacles(
+        planned, versions.parse(options["version"]), module.run_command, ignored
+    )
+    # kubeadm's checks fail for the remains of an interrupted join, which the real step first removes.
+    if not errors and is_new and not module.check_mode and not causes.is_turned_off(ignored):
+        errors = rehearse_kubeadm(kubeadm, options)
+    for problem in warnings:
+        module.warn(str(replace(problem, host=options["node_name"])))
+    refuse(replace(problem, host=options["node_name"]) for problem in errors)
+    if module.check_mode:
+        module.warn(str(join_rehearsal.NOT_TRIED))
+
+
+def rehearse_kubeadm(kubeadm: Kubeadm, options: dict[str, Any]) -> list[Problem]:
+    token = join_tokens.parse_token(options["token"] or "")
+    refuse([*credential_problems(options, token), *missing_keys(options)])
+    rehearsal = join_rehearsal.Rehearsal(
+        kubeadm, describe(options), ignored_checks(options), secrets_of(options, token)
+    )
+    # kubeadm downloads the client of an external etcd to the paths in the cluster's configuration.
+    with copies.of_kubeadm_folders(map(os.path.dirname, pki.etcd_client_of(options["cluster_configuration"]))):
+        for change in patches.of_options(options):
+            change.apply()
+        return rehearsal.run()
+
+
 def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
     """Join this host, and return the module's result."""
     options = module.params
@@ -310,6 +366,9 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
     if action == NOTHING:
         return {"changed": False}
     kubeadm = Kubeadm(module, lock)
+    if options["rehearse"]:
+        rehearse(module, kubeadm, options, is_new=action == JOIN)
+        return {"changed": False}
     kubeadm_version = kubeadm.version if kubeadm.installed else versions.parse(options["version"])
     description = describe(options)
     documents = kubeadm_config.render_join(description, kubeadm_version)
@@ -318,14 +377,10 @@ def join(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
     if not module.check_mode:
         token = join_tokens.parse_token(options["token"] or "")
         join_tokens.check_ca_hash(options["ca_hash"] or "")
-        secrets = [secret for secret in (str(token), token.secret, options["certificate_key"]) if secret]
+        secrets = secrets_of(options, token)
         config = kubeadm_config.dump(documents)
         refuse([*credential_problems(options, token), *missing_keys(options)])
-        ignored = [*options["ignore_preflight_errors"]]
-        if restore_record.read().get("reused") and "all" not in map(str.lower, ignored):
-            # They can have static pods of the user, and the former data of etcd.
-            folders = (constants.MANIFESTS, etcd_join.data_dir(options["cluster_configuration"]))
-            ignored += [f"DirAvailable-{folder.replace('/', '-')}" for folder in folders]
+        ignored = ignored_checks(options)
 
         def run(skip_phases: Iterable[str]) -> None:
             # The argument --skip-phases replaces the list in the configuration, so it needs both lists.
@@ -420,6 +475,7 @@ def main() -> None:
             "etcd_endpoints": {"type": "list", "elements": "str", "default": []},
             "cluster_configuration": {"type": "dict", "default": {}},
             "node": {"type": "dict", "default": {}},
+            "rehearse": {"type": "bool", "default": False},
             **kubeadm_config.NODE_SPEC,
         },
         supports_check_mode=True,

@@ -63,7 +63,6 @@ before:
   sample: v1.35.6
 """
 
-import os
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
@@ -74,7 +73,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import re
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import guarded, pod_restart
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import guarded, pod_restart, upgrade_command
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import kubelet_flags, patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.retired import KUBELET_FLAGS
@@ -132,7 +131,7 @@ class Upgrade:
         defaults = self._module.params["defaults"]
         for change in () if defaults is None else [*logind.changes(), *patches.default_changes(defaults)]:
             change.apply()
-        option = [f"--patches={patches.FOLDER}"] if os.path.isdir(patches.FOLDER) and self._version.minor >= 25 else []
+        option = upgrade_command.kubelet_patches(self._version)
         Kubeadm(self._module, self._lock).run(["upgrade", "node", "phase", "kubelet-config", *option])
         flags = read_text(FLAGS_FILE) or ""
         wanted = without_removed(flags, self._version)

@@ -56,7 +56,8 @@ class FrozenJoin:
         self._run = threading.Thread(target=self._join)
         self._run.start()
         try:
-            eventually(lambda: host("w3").run("pgrep -f '^[^ ]*kubeadm join'").rc == 0, "kubeadm joins w3")
+            joins = "pgrep -af '^[^ ]*kubeadm join' | grep -v -e --skip-phases"  # its rehearsal skips phases
+            eventually(lambda: host("w3").run(joins).rc == 0, "kubeadm joins w3")
         finally:
             lab("freeze", "w3")
         self._since = time.monotonic()

@@ -55,9 +55,10 @@ NEWCOMER = "w8"
 SECRETS = "/api/v1/namespaces/kube-system/secrets"
 KUBEADM = "/usr/local/bin/kubeadm"
 COPY = "/etc/kubernetes/configuration-copy"
-# A kubeadm that prints its configuration with all secrets, and fails.
+# A kubeadm that passes its rehearsal. Then it prints its configuration with all secrets, and fails.
 LEAKING_KUBEADM = f"""#!/bin/sh
 [ "$1" != version ] || exec echo {RELEASE.tag}
+case "$*" in *kubelet-start*|*--dry-run*) exit 0 ;; esac
 for word; do case $word in --config=*) tr --delete '\\n' < "${{word#--config=}}" | tee /dev/stderr {COPY} ;; esac; done
 echo "{KUBEADM}: out of order" >&2
 exit 1

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import copy
+from dataclasses import replace
 
 from .._common import wait
 from .._common.https_json import Document, RequestFailed
@@ -14,7 +15,7 @@ from .._common.scrubber import Scrubber
 from .._kubernetes import dns, pods
 from .._kubernetes.client import KubeApi, is_ready
 from .._workloads import temporary
-from . import settings
+from . import installed, settings
 
 # The plugin loop ends the program shortly after its start.
 _STEADY_SECONDS = 4
@@ -45,6 +46,22 @@ def expect_start(api: KubeApi, config_map: Document, spec: Document, own_node: s
         group.end()
     if not is_ready(last):
         raise _refusal(f"a pod on {node} that does not work with them ({_cause(last)})")
+
+
+def expect_start_after_upgrade(api: KubeApi, image: str, own_node: str, seconds: int) -> None:
+    """Raise Refusal unless this image of CoreDNS works with the present Corefile. Empty is the present image."""
+    coredns = installed.read(api)
+    if coredns is None:
+        return
+    spec = coredns.deployment["spec"]["template"]["spec"]
+    container = settings.container(spec)
+    container["image"] = image or container["image"]
+    try:
+        expect_start(api, coredns.config_map, spec, own_node, seconds)
+    except Refusal as refusal:
+        subject = f"settings in the Corefile, for {container['image']}"
+        action = "Correct the Corefile or this cause. To skip this check, ignore CoreDNSUnsupportedPlugins."
+        raise Refusal([replace(refusal.problems[0], subject=subject, action=action)]) from None
 
 
 def _for_trial(spec: Document, config_map: str) -> Document:

@@ -47,7 +47,11 @@ def own_remains(etcd_data_dir: str) -> list[str]:
 
 
 class KubeadmFailed(Failure):
-    """kubeadm has failed or cannot run. The message may end with its output."""
+    """kubeadm has failed or cannot run. The message may end with its output. ``errors`` is its standard error."""
+
+    def __init__(self, message: str, errors: str = "") -> None:
+        super().__init__(message)
+        self.errors = errors
 
 
 @contextlib.contextmanager
@@ -155,7 +159,8 @@ class Kubeadm:
             last = "\n".join([*output.strip().splitlines()[-5:], *error.strip().splitlines()[-20:]])
             raise KubeadmFailed(
                 f"kubeadm {' '.join(argv[:2])}: found exit code {code}, expected 0 [KubeadmFailed]. "
-                f"Its output ends with:\n{last}"
+                f"Its output ends with:\n{last}",
+                error,
             )
         return output
 

@@ -24,12 +24,14 @@ options:
   step:
     description:
       - V(pull) only pulls the O(images), on any node. A failure is a warning, because the kubelet tries again.
+      - V(require) pulls them, and fails if it cannot.
+      - V(coredns) tries the Corefile in a pod with the CoreDNS among the O(images).
       - V(end) applies the stored changes a last time, and deletes their record.
     type: str
-    choices: [pull, begin, end]
+    choices: [pull, require, coredns, begin, end]
     default: begin
   images:
-    description: The images for the step V(pull).
+    description: The images for the steps V(pull), V(require) and V(coredns).
     type: list
     elements: str
     default: []
@@ -76,13 +78,17 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import upgrade_command
+from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import trial
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import rewrites
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kept_changes
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components, dns, kept_changes
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import images
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import new_programs, verdict
+
+_COREDNS_SECONDS = 300
 
 
 def pull(module: AnsibleModule) -> list[str]:
@@ -95,8 +101,19 @@ def pull(module: AnsibleModule) -> list[str]:
             if images.pull(module, image, "Make it available to all nodes.", required=False):
                 pulled.append(image)
     except Refusal as refusal:
+        if module.params["step"] == "require":
+            raise
         module.warn(str(replace(refusal.problems[0], host=own_node.identity() or "")))
     return pulled
+
+
+def try_coredns(module: AnsibleModule, api: kube_api.KubeApi) -> None:
+    configuration, listed = own_node.cluster_configuration(api), module.params["images"]
+    version = components.image_version(upgrade_command.image_of("kube-apiserver", listed))
+    stays = version is not None and dns.stays_in_upgrade(configuration, version.minor)
+    image = "" if stays else upgrade_command.image_of("coredns", listed)
+    if not module.check_mode:
+        trial.expect_start_after_upgrade(api, image, own_node.identity() or "", _COREDNS_SECONDS)
 
 
 def begin(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
@@ -137,7 +154,7 @@ def end(module: AnsibleModule, api: kube_api.KubeApi) -> list[str]:
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "step": {"type": "str", "choices": ["pull", "begin", "end"], "default": "begin"},
+            "step": {"type": "str", "choices": ["pull", "require", "coredns", "begin", "end"], "default": "begin"},
             "images": {"type": "list", "elements": "str", "default": []},
             "questions": {"type": "list", "elements": "dict", "default": []},
             "patches": {"type": "str", "no_log": True},
@@ -146,7 +163,10 @@ def main() -> None:
         supports_check_mode=True,
     )
     with reported(module):
-        if module.params["step"] == "pull":
+        if module.params["step"] == "coredns":
+            try_coredns(module, kube_api.local_admin())
+            module.exit_json(changed=False, kept=[])
+        if module.params["step"] in ("pull", "require"):
             diff = [difference(image, "", "pulled") for image in pull(module)]
             module.exit_json(changed=bool(diff), diff=diff, kept=[])
         api, begins = kube_api.local_admin(), module.params["step"] == "begin"

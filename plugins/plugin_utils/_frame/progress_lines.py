@@ -16,6 +16,7 @@ SECONDS = 30
 
 _PACKAGES = "the package manager's lock, and downloads"
 _OTHER_SERVERS = "the other API servers, and then the restarted pods"
+_NEW_IMAGES = "the images of the new version"
 AWAITED = {
     "api_server_etcd": _OTHER_SERVERS,
     "before_shutdown": "the quorum of etcd and another API server",
@@ -67,7 +68,11 @@ AWAITED = {
     "package": _PACKAGES,
     "pod_addresses": "restarted pods to be Ready",
     "pod_probe": "the start of the probe pods, or answers to their requests",
-    "upgrade_settings": "the images of the new version",
+    "upgrade_rehearsal": "the download of kubeadm, and the API server's answers to its dry run",
+    "upgrade_settings": "the API server, and the pods that it starts with the new version",
+    "upgrade_settings end": "the API server",
+    "upgrade_settings pull": _NEW_IMAGES,
+    "upgrade_settings require": _NEW_IMAGES,
     "reboot": "the host to start again",
     "reboot_info": _PACKAGES,
     "kubespray_etcd": "the lock in etcd, and then the member",
@@ -80,14 +85,14 @@ AWAITED = {
     "verified_binaries": "downloads",
     "virtual_ip_info": "answers in the subnet",
 }
-"""By module, what it waits for."""
+"""By module, what it waits for. If its steps wait for different things, the step follows its name."""
 
 
 @dataclass
 class _RunningTask:
     host: str
     task: str
-    module: str
+    awaited: str
     began: float
 
 
@@ -100,8 +105,10 @@ class Watch:
         self._last_shown_at: dict[str, float] = {}
         self._thread: threading.Thread | None = None
 
-    def begin(self, host: str, task: str, action: str) -> None:
-        self._running[host] = _RunningTask(host, task, action.rpartition(".")[2], self._clock())
+    def begin(self, host: str, task: str, action: str, step: object = "") -> None:
+        module = action.rpartition(".")[2]
+        awaited = AWAITED.get(f"{module} {step}") or AWAITED.get(module, "its end")
+        self._running[host] = _RunningTask(host, task, awaited, self._clock())
         if self._thread is None:
             self._thread = threading.Thread(target=self._watch, daemon=True)
             self._thread.start()
@@ -126,7 +133,7 @@ class Watch:
             if now - silent_since >= SECONDS:
                 self._last_shown_at[task] = now
                 hosts = some(sorted(running.host for running in on_hosts if now - running.began >= SECONDS))
-                awaited = AWAITED.get(on_hosts[0].module, "its end")
+                awaited = on_hosts[0].awaited
                 lines.append(f"waiting: [{hosts}]: {task}. It has waited {now - began:.0f} s for {awaited}")
         return lines
 

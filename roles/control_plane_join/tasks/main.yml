@@ -26,6 +26,7 @@
     patches: "{{ control_plane_join_patches }}"
     kubelet_patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
     kubelet_defaults: "{{ __control_plane_join_plan.kubelet_defaults | default(omit) }}" # from the plan
+    rehearse: "{{ __control_plane_join_rehearse | default(omit) }}"
   vars:
     ansible_pipelining: true # otherwise Ansible writes the credentials to a temporary file on the host
   register: control_plane_join_result

@@ -13,6 +13,7 @@
     patches: "{{ worker_join_patches }}"
     kubelet_patch: "{{ cluster_node_kubelet_configuration | default({}, true) }}"
     kubelet_defaults: "{{ __worker_join_plan.kubelet_defaults | default(omit) }}" # from the plan
+    rehearse: "{{ __worker_join_rehearse | default(omit) }}"
   vars:
     ansible_pipelining: true # otherwise Ansible writes the credentials to a temporary file on the host
   register: worker_join_result

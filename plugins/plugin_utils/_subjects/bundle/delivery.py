@@ -75,9 +75,11 @@ class Delivering(HostAction):
 
     def install(self, arguments: Mapping[str, Any], *, check_mode: bool | None = None) -> dict[str, Any]:
         """Run the module ``verified_binaries`` with the files of the store. The host gets only those that it lacks."""
-        preview = self.call("verified_binaries", arguments, check_mode=True)
+        download_to = arguments.get("download_to")
+        without_download = {name: value for name, value in arguments.items() if name != "download_to"}
+        preview = self.call("verified_binaries", without_download, check_mode=True)
         if check_mode is None:
-            check_mode = self._task.check_mode
+            check_mode = self._task.check_mode and not download_to
         if preview.get("failed") or not preview["changed"] or check_mode:
             return preview
         missing = [binary for binary in arguments["binaries"] if binary["dest"] in preview["installed"]]

@@ -169,6 +169,7 @@ OPTIONS: dict[str, Any] = {
     "address": "192.0.2.12",
     "node_ip": None,
     "resolv_conf": "",
+    "rehearse": False,
     "external_etcd": False,
     "etcd_endpoints": [],
     "cluster_configuration": {},
