@@ -112,7 +112,9 @@ action_groups:
     - kubeadm.ha.internal.take_over_etcd_plan
     - kubeadm.ha.internal.upgrade_path
     - kubeadm.ha.internal.upgrade_plan
+    - kubeadm.ha.internal.upgrade_rehearsal
     - kubeadm.ha.internal.upgrade_settings
+    - kubeadm.ha.internal.upgrade_verdict
     - user_access
     - verified_binaries
     - virtual_ip_info

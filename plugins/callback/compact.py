@@ -95,7 +95,7 @@ class CallbackModule(Default):
 
     def v2_runner_on_start(self, host: Any, task: Any) -> None:
         # A host runs one task at a time.
-        self._watch.begin(host.get_name(), task.get_name(), task.action)
+        self._watch.begin(host.get_name(), task.get_name(), task.action, task.args.get("step"))
         super().v2_runner_on_start(host, task)
 
     def v2_runner_on_skipped(self, result: Any) -> None:

@@ -49,6 +49,11 @@ options:
     description: Whether the module may replace a package with an older version.
     type: bool
     default: false
+  download_to:
+    description:
+      - In check mode, also download the packages that would be installed, and put their programs into this folder.
+    type: path
+    version_added: 2.0.0
   timeout_seconds:
     description: How long to wait for other processes that use apt, and for an answer of a server.
     type: int
@@ -78,6 +83,7 @@ actions:
 import glob
 import os
 import re
+import shutil
 import tempfile
 from dataclasses import replace
 from typing import Any
@@ -133,6 +139,8 @@ class Packages:
             os.chmod(self._scratch, 0o755)  # apt reads keys as another user
             self._know_repository()
             chosen = self._choose()
+            if self._module.check_mode and self._module.params["download_to"]:
+                self._unpack(chosen, self._module.params["download_to"])
         for change in file_change(f"{apt.PREFERENCES}/{self._name}.pref", apt.preferences(self._packages), 0o644):
             self._do("pin versions", change.diff(), change.apply)
         self._install(chosen)
@@ -328,6 +336,18 @@ class Packages:
             before = found[name].version if name in found else "not installed"
             self.diffs.append(difference(name, before, version))
 
+    def _unpack(self, chosen: dict[str, str], folder: str) -> None:
+        os.chdir(self._scratch)  # apt downloads only into the working folder
+        for name, version in chosen.items():
+            self._run(
+                ["apt-get", "download", *self._elsewhere, "--option=APT::Sandbox::User=root", f"{name}={version}"]
+            )
+        for path in glob.glob("*.deb"):
+            self._run(["dpkg-deb", "--extract", path, "unpacked"])
+        for path in glob.glob("unpacked/usr/bin/*"):
+            shutil.copy(path, folder)
+        os.chdir(folder)
+
     def _matching(self, known: dict[str, list[str]], names: list[str]) -> dict[str, str]:
         found = {name: [v for v in known.get(name, []) if apt.matches(v, self._packages[name])] for name in names}
         return {name: versions[0] for name, versions in found.items() if versions}
@@ -366,6 +386,7 @@ def main() -> None:
             "key": {"type": "str", "required": True, "no_log": False},
             "packages": {"type": "dict", "required": True},
             "downgrade": {"type": "bool", "default": False},
+            "download_to": {"type": "path"},
             "timeout_seconds": {"type": "int", "default": 300},
         },
         supports_check_mode=True,

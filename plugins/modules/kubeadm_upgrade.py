@@ -61,14 +61,13 @@ reason:
 
 import contextlib
 import os
-import re
 import socket
 from collections.abc import Mapping
 from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions, yaml_text
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
@@ -80,17 +79,16 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import (
     pod_restart,
     signing,
     stacked_etcd,
+    upgrade_command,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane.upgrade_command import UNKNOWN_PLUGINS
 from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed, settings, trial
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, KubeadmFailed, alone, flags
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, KubeadmFailed, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components, dns, kept_changes
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import certificates, own_node, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import images
-
-_IGNORES_PULL = {"imagepull", "all"}
 
 
 def outdated(version: versions.Version, manifests: Mapping[str, str], cluster: Mapping[str, Any]) -> str:
@@ -123,12 +121,6 @@ def look(api: kube_api.KubeApi) -> dict[str, Any]:
     return components.describe(configuration, api.get(components.PODS)["items"], api.find(components.KUBE_PROXY))
 
 
-def with_version(configuration: str, version: versions.Version) -> str:
-    """The text of a ClusterConfiguration for another version."""
-    cluster = yaml_text.load(configuration, "ConfigMap kubeadm-config")
-    return yaml_text.rewrite(configuration, {**cluster, "kubernetesVersion": f"v{version}"})
-
-
 def upgrade_etcd(module: AnsibleModule, kubeadm: Kubeadm, host: str, configuration: str, patch_folder: str) -> None:
     """Renew the certificates of this host's etcd member, and restart it if this kubeadm has a newer image.
 
@@ -149,13 +141,12 @@ def upgrade_etcd(module: AnsibleModule, kubeadm: Kubeadm, host: str, configurati
     found = [one for one in certificates.find() if one.path.startswith(f"{constants.KUBERNETES}/pki/etcd/")]
     signing.renew(kubeadm, expiry.renewable_here(found, certificates.authority_keys()))
     before = read_text(constants.ETCD_MANIFEST) or ""
-    wanted = with_version(configuration, kubeadm.version)
+    wanted = upgrade_command.with_version(configuration, kubeadm.version)
     config = init_phase.configuration(kubeadm, host, wanted, patch_folder)
-    image = re.findall(r"\S+/etcd:\S+", kubeadm.run(["config", "images", "list"], config=config))[0]
-    new, present = (etcd_pod.numbers(etcd_pod.version_of(name)) for name in (image, static_pods.image_of(before)))
-    if new <= present:
+    image = upgrade_command.image_of("etcd", upgrade_command.images(kubeadm, config))
+    if not upgrade_command.is_newer_etcd(image, before):
         return
-    if not _IGNORES_PULL & {name.lower() for name in module.params["ignore_preflight_errors"]}:
+    if not upgrade_command.ignores(module.params["ignore_preflight_errors"], "ImagePull"):
         images.pull(module, image, "Make it available to this host, and run the same command again.", required=False)
     patience = float(module.params["lock_timeout_seconds"])
     name, cluster = pod_restart.own_member(host, patience)
@@ -177,14 +168,12 @@ def new_coredns_accepts_zones(
     coredns = installed.read(api)
     if coredns is None or not any(name.startswith(settings.ZONES) for name in coredns.original):
         return False
-    spec = coredns.deployment["spec"]["template"]["spec"]
+    image = ""
     if not dns.stays_in_upgrade(configuration, kubeadm.version.minor):
-        wanted = with_version(configuration, kubeadm.version)
-        listed = kubeadm.run(["config", "images", "list"], config=init_phase.configuration(kubeadm, host, wanted))
-        if image := re.search(r"\S+/coredns:\S+", listed):  # there is none with dns.disabled
-            settings.container(spec)["image"] = image[0]
+        config = init_phase.configuration(kubeadm, host, upgrade_command.with_version(configuration, kubeadm.version))
+        image = upgrade_command.image_of("coredns", upgrade_command.images(kubeadm, config))
     try:
-        trial.expect_start(api, coredns.config_map, spec, host, module.params["lock_timeout_seconds"])
+        trial.expect_start_after_upgrade(api, image, host, module.params["lock_timeout_seconds"])
     except Refusal as refusal:
         module.warn(str(refusal.problems[0]))
         return False
@@ -213,24 +202,17 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
     if kubeadm.version != version:
         action = "Install this version first."
         raise Refusal([Problem(host, "kubeadm", str(kubeadm.version), str(version), action, "KubeadmVersion")])
-    command = ["node"] if found["recorded"] == str(version) else ["apply", f"v{version}", "--yes"]
     configuration = own_node.cluster_configuration(api)
     with stacked_etcd.patched(configuration) as folder:
         server = components.image_version(static_pods.image_of(manifests[constants.CONTROL_PLANE_PODS[0]]))
         if server != version and os.path.exists(constants.ETCD_MANIFEST):
             upgrade_etcd(module, kubeadm, host, configuration, folder)
-        option = "--patches" if version.minor >= 22 else "--experimental-patches"
         ignored = module.params["ignore_preflight_errors"]
-        if command[0] == "apply" and "all" not in {name.lower() for name in ignored}:
-            # A single controller manager creates no pods for some time after the restart of its API server.
-            ignored = [*ignored, "CreateJob"]
-            if new_coredns_accepts_zones(module, api, kubeadm, host, configuration):
-                ignored.append("CoreDNSUnsupportedPlugins")
-        options = ["--etcd-upgrade=false", f"{option}={folder}", *flags(ignore_preflight_errors=ignored)]
-        if dns.stays_in_upgrade(configuration, version.minor):
-            options += flags(skip_phases=["addon/coredns"])
+        checks_plugins = found["recorded"] != str(version) and not upgrade_command.ignores(ignored, UNKNOWN_PLUGINS)
+        if checks_plugins and new_coredns_accepts_zones(module, api, kubeadm, host, configuration):
+            ignored = [*ignored, UNKNOWN_PLUGINS]
         with guarded.turn(module.params["lock_timeout_seconds"], other_api_servers_seconds=60):
-            kubeadm.run(["upgrade", *command, *options])
+            kubeadm.run(upgrade_command.for_control_plane(version, configuration, folder, ignored))
     with contextlib.suppress(RequestFailed):  # upgrade_settings applies them again at the end
         kept_changes.apply(api)
     return result

@@ -76,6 +76,12 @@ options:
     type: bool
     default: false
     version_added: 1.1.0
+  download_to:
+    description:
+      - Only download and verify the files, into this existing folder. The module also does this in check mode.
+      - It leaves out the programs that are installed.
+    type: path
+    version_added: 2.0.0
   timeout_seconds:
     description: How long to wait for an answer of a server.
     type: int
@@ -203,6 +209,10 @@ class Installer:
             self._place(path, kept_path(binary), 0o600)
         return path != kept_path(binary)
 
+    def save(self, binary: dict[str, Any], folder: str) -> None:
+        """Download a file into a folder, with the name of its URL."""
+        shutil.copyfile(self._verified(binary), os.path.join(folder, os.path.basename(binary["url"].strip())))
+
     def _verified(self, binary: dict[str, Any]) -> str:
         url, kept = platforms.for_this_host(binary["url"]), kept_path(binary)
         expected = binary["sha256"] or self._published_checksum(url + binary.get("checksum_suffix", ".sha256"))
@@ -275,6 +285,7 @@ def main() -> None:
                 },
             },
             "download_only": {"type": "bool", "default": False},
+            "download_to": {"type": "path"},
             "timeout_seconds": {"type": "int", "default": 30},
         },
         supports_check_mode=True,
@@ -295,7 +306,9 @@ def main() -> None:
         installed.append(binary["dest"])
         diffs.append(difference(binary["dest"], found, wanted))
         try:
-            if not module.check_mode:
+            if module.params["download_to"]:
+                installer.save(binary, module.params["download_to"])
+            elif not module.check_mode:
                 installer.install(binary)
         except (ChangeFailed, OSError, tarfile.TarError) as error:
             fail(module, str(error), installed=installed[:-1])

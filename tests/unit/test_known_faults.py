@@ -19,7 +19,7 @@ module_utils/_snapshot/restore_tool.py
 PLANS = "plugin_utils/_[os]*/**/*.py action/**/*_plan.py module_utils/_workloads/forecast.py"
 NO_FAULTS = {
     "the command line": "AmbiguousName DoubtfulValue MissingHosts MissingVariable TasksLeftOut UnknownVariable",
-    "the run": "LeaseExpired OperationRunning PlanNotApproved UnsupportedStrategy",
+    "the run": "LeaseExpired NotRehearsed OperationRunning PlanNotApproved UnsupportedStrategy",
     "the end of a run": "NeedsAttention NotRepaired UnfinishedRun",
     "files on the controller": """
         Checksum DamagedArtifact FileExists ImagePull ImagePullPolicy ImagePush InvalidChart InvalidManifest

@@ -17,6 +17,7 @@ OF_CONTROLLER = ("_operations", "_frame", "_health", "_subjects", "_state", "_in
 LAYERS = (
     *OF_CONTROLLER,
     "_backup",
+    "_rehearsal",
     "_takeover",
     "_rebuild",
     "_snapshot",

@@ -65,6 +65,11 @@
   run_once: true
   when: upgrade_made.turns.drains | length > 0
 
+- name: Let the new kubeadm rehearse its step
+  ansible.builtin.import_tasks: rehearse.yml
+  vars:
+    __upgrade_rehearsal: "{{ upgrade_made.rehearsals[0] }}"
+
 - name: Put each host into the groups of its steps
   ansible.builtin.import_tasks: ../../_shared/tasks/groups.yml
   vars:

@@ -6,16 +6,12 @@
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import os
-import struct
 from collections.abc import Collection, Iterable, Iterator
 
 from .._common.problems import Problem, some
-from . import mounts
+from . import attributes, mounts
 
-# FS_IOC_GETFLAGS, FS_IMMUTABLE_FL and FS_APPEND_FL of linux/fs.h; see ioctl_iflags(2).
-_GET_FLAGS, _IMMUTABLE, _APPEND_ONLY = 0x80086601, 0x10, 0x20
 _ATTRIBUTE = ("the attribute i or a", "Remove it with `chattr -i -a`.")
 _READ_ONLY = ("a read-only file system", "Mount it for writing, or unmount it.")
 _MOUNTED_FILE = ("a mount over a file", "Unmount it.")
@@ -54,17 +50,4 @@ def _obstacles(path: str, mount_points: Collection[str]) -> Iterator[tuple[tuple
         elif os.statvfs(folder).f_flag & os.ST_RDONLY:
             yield _READ_ONLY, folder
         else:
-            yield from ((_ATTRIBUTE, place) for place in (folder, path) if _is_protected(place))
-
-
-def _is_protected(path: str) -> bool:
-    if os.path.islink(path) or not (os.path.isfile(path) or os.path.isdir(path)):
-        return False
-    descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
-    try:
-        (flags,) = struct.unpack_from("i", fcntl.ioctl(descriptor, _GET_FLAGS, bytes(8)))
-    except OSError:  # the file system has no such attributes
-        return False
-    finally:
-        os.close(descriptor)
-    return bool(flags & (_IMMUTABLE | _APPEND_ONLY))
+            yield from ((_ATTRIBUTE, place) for place in (folder, path) if attributes.protecting(place))

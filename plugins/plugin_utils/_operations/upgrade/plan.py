@@ -25,7 +25,7 @@ from ..._subjects.control_plane import audit_policy
 from ..._subjects.hosts import runtime_support, selinux
 from ..site.content_plan import ContentPlan
 from ..site.effective import entry
-from . import network_upgrade, new_version, rollback
+from . import network_upgrade, new_version, rehearsals, rollback
 from . import upgrade as version_steps
 from .network_upgrade import NetworkStep
 from .protections import encryption, etcd_protection, kubelets, network_policies
@@ -143,6 +143,8 @@ def _steps(state: State, decisions: _Decisions) -> Iterator[Step]:
     for host in upgrade.etcd:
         yield Step("upgrade etcd and the kubelet", [host], _leader_last("upgrade_etcd", host, upgrade.etcd))
     for number, (version, hosts) in enumerate(zip(upgrade.path, upgrade.rounds), start=1):
+        if number > 1:  # the plan itself rehearses the first version
+            yield Step("", [*upgrade.kubelets, *hosts], f"upgrade_rehearsal_{number}")
         yield Step(f"upgrade the control plane to {version}", hosts, f"upgrade_round_{number}", covered_by=CLUSTER)
 
     for host in upgrade.runtimes:
@@ -193,6 +195,7 @@ def _values(request: Request, decisions: _Decisions) -> dict[str, Any]:
         "batch": request.options.batch,
         "hooks": rolling.hooks_of_nodes(upgrade, request.hooks),
         # Before the first change
+        "rehearsals": [vars(one) for one in rehearsals.of(request.state, upgrade, decisions.rollback)],
         "images": decisions.content.images,
         "pulls": {} if request.has_bundle else _pulls(request.state, decisions),
         "questions": new_version.questions(observations, upgrade.api_host, upgrade.path, upgrade.rounds),

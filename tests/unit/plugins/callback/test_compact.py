@@ -83,6 +83,14 @@ def test_long_task_shows_what_it_waits_for_every_30_seconds_until_it_ends():
     assert at(90) == []
 
 
+@pytest.mark.parametrize(("step", "awaited"), [("pull", "the images"), (None, "the API server")])
+def test_a_wait_has_the_reason_of_the_step(step, awaited):
+    times = iter([0, 30])
+    watch = progress_lines.Watch(print, lambda: next(times, 30))
+    watch.begin("cp1", "Prepare", "kubeadm.ha.internal.upgrade_settings", step)
+    assert f"30 s for {awaited}" in watch.lines()[0]
+
+
 def test_each_module_with_a_timeout_says_what_it_waits_for():
     modules = Path(progress_lines.__file__).parents[2] / "modules"
     waits = {path.stem for path in modules.glob("*.py") if '"timeout_seconds": {' in path.read_text()}

@@ -109,6 +109,7 @@ class Host:
     def run(self, *, key: str = KEY, downgrade: bool = False, check_mode: bool = False) -> list[str]:
         """Run the module. Return its actions."""
         params = {"name": "kubernetes", "url": URL, "key": key, "packages": WANTED, "downgrade": downgrade}
+        params["download_to"] = None
         module = mock.Mock(params={**params, "timeout_seconds": 5}, check_mode=check_mode, run_command=self.run_command)
         write = held_packages.write_atomic
 

@@ -104,6 +104,10 @@ CODES = {
         "Another program uses a port from the range of NodePorts.",
         "Let the program use another port. A Service with the same port would not work.",
     ),
+    "NotWritable": Code(
+        "An upgrade or a join cannot write a file or a folder. It is immutable, append-only, or on a read-only mount.",
+        "Remove the attribute with `chattr`, or mount the file system for writing.",
+    ),
     "NumCPU": Code("A control plane has fewer than 2 CPUs.", "Add CPUs."),
     "OperatingSystem": Code(
         "The collection does not support the operating system. As a warning: this release is newer than the known "
@@ -133,6 +137,11 @@ CODES = {
     "ShutdownDelay": Code(
         "The kubelet cannot [delay a shutdown](kubelet.md#shutdown), so its pods get no time to stop.",
         "Start `systemd-logind`, remove a shorter `InhibitDelayMaxSec` from its files, and restart the kubelet.",
+    ),
+    "SubordinateIDs": Code(
+        "The range of the user `kubelet` in `/etc/subuid` includes the ID 4294967295. From Kubernetes 1.37.3 on, the "
+        "kubelet does not start with it.",
+        "Shorten the range in `/etc/subuid` and `/etc/subgid`.",
     ),
     "Swap": Code(
         "Swap is on again on a node, for example after a reboot. The kubelet does not start with swap.",

@@ -49,6 +49,12 @@ CODES = {
         "Correct the setting in the message.",
     ),
     "KubeadmFailed": Code("kubeadm failed. The message has its errors.", "Correct the cause, and run again."),
+    "KubeadmRehearsal": Code(
+        "kubeadm has failed in the [rehearsal](reference/upgrade.md#the-rehearsal) of an upgrade or a join. The "
+        "message has its cause.",
+        "Correct the cause. `cluster_kubeadm_ignore_preflight_errors` accepts the name of a check of kubeadm. With "
+        "this code in it, kubeadm does not rehearse.",
+    ),
     "KubeadmRunning": Code(
         "Another kubeadm, or the Helm of another run, is running on the host.", "Wait until it ends, and run again."
     ),
@@ -138,6 +144,11 @@ CODES = {
         "show what an upgrade would undo.",
         "Rehearsal: nothing, because the snapshot contains them. Upgrade: check your own changes of static pods, "
         "CoreDNS and kube-proxy.",
+    ),
+    "NotRehearsed": Code(
+        "`--check` has left out a part of a [rehearsal](reference/upgrade.md#the-rehearsal), because this part pulls "
+        "an image, starts a pod or needs a token.",
+        "Nothing. The run does this part before its first restart or join.",
     ),
     "PodNotHealthy": Code(
         "A pod of the control plane or of kube-proxy is not healthy after its restart or its replacement.",

@@ -39,6 +39,34 @@ def test_check_mode_has_the_same_steps_and_gives_no_play_a_host():
     assert (checked.changes, checked.groups) == (applied.changes, {})
 
 
+def rehearsed(result):
+    return [
+        {host: (options["step"], options["version"]) for host, options in rehearsal["hosts"].items()}
+        for rehearsal in result.values["rehearsals"]
+    ]
+
+
+def test_each_version_is_rehearsed_on_all_nodes():
+    result = plan(request_for(Cluster.of("1.34.3", workers=1), "1.36.2"), check_mode=False)
+    assert rehearsed(result) == [
+        {**dict.fromkeys(["cp1", "cp2", "cp3"], ("control_plane", version)), "w1": ("kubelet", version)}
+        for version in ("1.35.9", "1.36.2")
+    ]
+    assert sorted(hosts_of(result, "upgrade_rehearsal_2")) == ["cp1", "cp2", "cp3", "w1"]
+
+
+def test_etcd_hosts_rehearse_the_target_at_once():
+    members = (member("e1", leader=True),)
+    cluster = replace(Cluster.of("1.34.3"), etcd={"e1": "1.34.3"}, members=members)
+    first, second = rehearsed(plan(request_for(cluster, "1.36.2"), check_mode=True))
+    assert first["e1"] == ("etcd_host", "1.36.2")
+    assert "e1" not in second
+
+
+def test_no_host_rehearses_without_a_new_version():
+    assert rehearsed(plan(request_for(Cluster.of("1.36.2", workers=1), "1.36.2"), check_mode=False)) == [{}]
+
+
 def test_leader_of_etcd_is_upgraded_last():
     members = (member("e1"), member("e2", leader=True), member("e3"))
     cluster = replace(Cluster.of("1.35.1"), etcd=dict.fromkeys(["e1", "e2", "e3"], "1.35.1"), members=members)
