@@ -708,7 +708,7 @@ def test_text_has_a_line_for_each_etcd_host() -> None:
     text = site.text(etcd.wanted(), etcd.plan())
     assert "external etcd" in text
     assert "etcd1  already joined" in text
-    assert "etcd4  join etcd" in text
+    assert "etcd4  new etcd member" in text
 
 
 def test_duplicate_names_and_addresses_are_errors() -> None:
