@@ -99,6 +99,7 @@ def test_result_has_no_secret(failed: Run) -> None:
 def test_run_that_has_begun_has_failed_and_can_be_repeated(failed: Run) -> None:
     assert (failed.code != 0, failed.result["status"], failed.result["next"]["repeat"]) == (True, "failed", True)
     assert failed.output.rstrip().endswith("Next, run the same command again")
+    assert (failed.artifact["outcome"], failed.artifact["next"]["repeat"]) == ("failed", True)
 
 
 def test_run_with_only_handled_failures_is_done(tmp_path: Path) -> None:
@@ -130,6 +131,7 @@ def test_failure_in_the_plan_of_an_installed_playbook_is_a_refusal(tmp_path: Pat
     (error,) = done.errors
     assert (done.result["status"], "etcd_maintenance_timeout_seconds" in error["found"]) == ("refused", True)
     assert "Nothing was changed." in done.output.partition("PLAY RECAP")[2]
+    assert done.artifact["errors"] == done.errors
 
 
 @pytest.mark.parametrize("book", ["etcd_maintenance", "reset", "self_hosting", "site"])

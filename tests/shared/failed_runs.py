@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs on this machine without our ansible.cfg, whose result is read where AWX reads it: in the stdout callback."""
+"""Runs on this machine without our ansible.cfg, with the result from its file."""
 
 from __future__ import annotations
 
@@ -25,6 +25,12 @@ class Run:
     code: int
     output: str
     result: dict[str, Any]
+
+    @property
+    def artifact(self) -> dict[str, Any]:
+        """The result as the stdout callback gets it, which is where AWX reads it."""
+        statistics, _end = json.JSONDecoder().raw_decode(self.output.partition("\tRUN: ")[2])
+        return dict(statistics["operation_result"])
 
     @property
     def errors(self) -> list[dict[str, str]]:
@@ -65,9 +71,6 @@ def run(folder: Path, book: str | list[dict[str, Any]], hosts: Iterable[str], *a
     )
     assert (folder / "out/result.json").exists(), done.stdout
     result = validated(json.loads((folder / "out/result.json").read_text()))
-    if "PLAY RECAP" in done.stdout:
-        statistics, _end = json.JSONDecoder().raw_decode(done.stdout.partition("\tRUN: ")[2])
-        assert statistics["operation_result"] == result
     for error in result["errors"]:
         assert all(error.values()), error
         assert error["code"] in CODES

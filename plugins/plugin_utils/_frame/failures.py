@@ -5,8 +5,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Literal
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 
@@ -38,9 +41,58 @@ class FailedTask:
     only_reports: bool = False
     follows_rescue: bool = False
 
-    @property
+    @cached_property
     def problems(self) -> list[Problem]:
         return task_errors.of_result(self.target, f'task "{self.name}"', self.result)
+
+
+Kind = Literal["ignored", "failed", "unreachable"]
+
+
+@dataclass(frozen=True)
+class Event:
+    """A failure in the course of a run.
+
+    Attributes:
+        task: the failure.
+        kind: what Ansible has reported. A task that has ``failed`` can have been rescued.
+        play: the number of its play.
+        refusals: the problems that the task has noted as data.
+        is_ours: it has happened during one of our playbooks.
+    """
+
+    task: FailedTask
+    kind: Kind
+    play: int = 0
+    refusals: Sequence[Problem] = ()
+    is_ours: bool = True
+
+
+def errors(events: Sequence[Event], counts: Mapping[str, int] | None) -> list[Problem]:
+    """Return the errors of a run.
+
+    Args:
+        events: its failures, in their order.
+        counts: by host, the failures in Ansible's recap, or None if none was rescued. A failure ends the run for its
+            host, so the counted ones are its last ones.
+    """
+    collected = Failures()
+    remaining = Counter(event.task.host for event in events if event.kind == "failed")
+    play_with_rescue = None
+    for event in events:
+        task = event.task
+        is_rescued = event.kind == "failed" and counts is not None and remaining[task.host] > counts.get(task.host, 0)
+        if event.kind == "failed":
+            remaining[task.host] -= 1
+        if is_rescued:
+            play_with_rescue = event.play
+        if is_rescued or event.kind == "ignored":
+            collected.add_handled(task)
+        elif event.is_ours:
+            collected.add(
+                replace(task, follows_rescue=True) if event.play == play_with_rescue else task, event.refusals
+            )
+    return collected.errors
 
 
 @dataclass(frozen=True)
@@ -91,10 +143,6 @@ class Failures:
             has_no_cause = is_bystander and problem.code in task_errors.GENERAL_CODES
             is_consequence = has_no_cause or problem.code in _CONSEQUENCES
             (self._consequences if is_consequence else self._causes).append(problem)
-
-    def add_consequence(self, problem: Problem) -> None:
-        """Add an error that counts only if no task has failed."""
-        self._consequences.append(problem)
 
     def _passed_on(self, task: FailedTask) -> list[Problem]:
         """Return the problems of the earlier failure that this task reports, with the advice that it adds."""

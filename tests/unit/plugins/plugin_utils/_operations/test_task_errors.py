@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import problem_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, report
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import task_errors
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.failures import FailedTask, Failures
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.failures import Event, FailedTask, Failures, errors
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.plan import failure_of
 
 FULL = Problem("cp1", "/var", "1 MB", "1 GB", "Free space.", "DiskSpace")
@@ -74,3 +74,8 @@ def test_refusal_of_many_hosts_has_an_error_for_each() -> None:
     failures = Failures()
     failures.add(task("cp1", "\n".join(["Nothing was changed.", *report((), refusals)])), refusals)
     assert failures.errors == refusals
+
+
+def test_only_the_failures_that_the_recap_counts_are_errors() -> None:
+    events = [Event(task(host, text), "failed") for host, text in [("w1", "a"), ("cp1", "b"), ("cp1", str(FULL))]]
+    assert errors(events, {"cp1": 1}) == [FULL]
