@@ -45,7 +45,7 @@ from ansible import constants as C
 from ansible.plugins.callback.default import CallbackModule as Default
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import grouped
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import ending, output, run_notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import ending, failure_callback, output, run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.progress_lines import Watch
 
 FRAME = "kubeadm.ha.internal.operation"
@@ -169,6 +169,7 @@ class CallbackModule(Default):
             self._display_unreachable(result)
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
+        failure_callback.complete(stats)
         self._watch.clear()
         super().v2_playbook_on_stats(stats if self._display.verbosity else _grouped(stats))
         if self._starts and self._shows_times():

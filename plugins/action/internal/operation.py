@@ -162,13 +162,9 @@ def _close(run: Run) -> dict[str, Any]:
     problems = [Problem(**fields) for fields in run.notes.get("left", ())]
     problems += success.work_not_done(run.name, run.record, run.results)
     drift = result.drift(run.notes) if has_only_planned else []
-    # The gate sees only the hosts of the cluster. A task can also have failed on another one.
-    failures = [Problem(**fields) for fields in run.notes.get("errors", ())]
-    note_errors(failures + problems + drift)
+    note_errors(problems + drift)
     run_notes.add(has_ended=True)
-    if failures:
-        run_notes.add(status="refused" if has_only_planned or run.notes["status"] == "refused" else "failed")
-    elif has_only_planned:
+    if has_only_planned:
         run_notes.add(status="planned")
     else:
         run_notes.add(status="incomplete" if problems else "done")

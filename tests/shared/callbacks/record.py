@@ -17,6 +17,8 @@ from typing import Any
 
 from ansible.plugins.callback import CallbackBase
 
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import failure_callback
+
 DOCUMENTATION = """
 name: record
 type: notification
@@ -54,6 +56,7 @@ class CallbackModule(CallbackBase):
     def v2_playbook_on_stats(self, stats: Any) -> None:
         """After a failure, no task has returned the final result. It gets a line like that of a task."""
         if stats.failures or stats.dark:
+            failure_callback.complete(stats)
             returned = {"ansible_stats": {"data": stats.custom.get("_run", {})}}
             task = {"task": "statistics", "module": "ansible.builtin.set_stats", "on": "localhost", "outcome": "ok"}
             _write({**self._last_line, **task, "changed": False, "subjects": [], "result": returned})
