@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import problem_text
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, without_secrets
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, describe, without_secrets
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.scrubber import Scrubber
 
 Result = Mapping[str, Any]
@@ -66,6 +66,13 @@ def message(result: Result) -> str:
     if isinstance(text, list):
         text = "\n".join(map(str, text))
     return _QUOTED_SOURCE.sub("", _ANSIBLE_PREFIX.sub("", str(text))).strip()
+
+
+def for_plan(host: str, module: str, result: Result) -> str:
+    """Return the text with which a plan quotes a failed module. After a crash, its message would lack the cause."""
+    if "module_stderr" in result or result.get("unreachable"):
+        return describe(of_result(host, f"module {module}", result))
+    return message(result)
 
 
 def failed_items(result: Result) -> list[Result]:

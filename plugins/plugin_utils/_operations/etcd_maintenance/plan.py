@@ -10,6 +10,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 
+from ..._frame import task_errors
 from ..._frame.plan import Plan, Step, failure_of
 
 
@@ -34,4 +35,8 @@ def _errors(attempts: Sequence[Mapping[str, Any]]) -> list[str]:
         for attempt in attempts
         if "unreachable" in attempt
     ]
-    return unreachable + [attempt["msg"] for attempt in attempts if "unreachable" not in attempt]
+    return unreachable + [
+        task_errors.for_plan(attempt["item"], "etcd_maintenance", attempt)
+        for attempt in attempts
+        if "unreachable" not in attempt
+    ]

@@ -10,6 +10,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.files import cluster_id
 
+from ..._frame import task_errors
 from .reset import Look
 
 Result = Mapping[str, Any]
@@ -20,7 +21,10 @@ def in_scope(host: str, node_info: Result | None, preview: Result | None) -> Loo
     if not node_info or not preview or node_info.get("unreachable") or preview.get("unreachable"):
         return None
     if "kubeadm_files" not in node_info:
-        return Look(frozenset({host.lower()}), error=str(node_info.get("msg")))
+        return Look(
+            frozenset({host.lower()}),
+            error=task_errors.for_plan(host, "node_info", node_info) or "the check of the host failed",
+        )
     return Look.of(node_info, preview)
 
 

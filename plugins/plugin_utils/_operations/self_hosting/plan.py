@@ -8,12 +8,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ..._frame import task_errors
 from ..._frame.plan import Plan, Step, failure_of
 
 
 def plan(previews: Mapping[str, Mapping[str, Any]]) -> Plan:
     """Plan the change. ``previews`` has the result of the module in check mode, by control plane."""
-    if errors := [preview["msg"] for preview in previews.values() if "steps" not in preview]:
+    failed = {host: preview for host, preview in previews.items() if "steps" not in preview}
+    if errors := [task_errors.for_plan(host, "self_hosting", preview) for host, preview in failed.items()]:
         return Plan(failure=failure_of(errors))
     steps = [Step(description, [host]) for host, preview in previews.items() for description in preview["steps"]]
     lines = [f"{host}: {', '.join(preview['steps']) or 'nothing to do'}" for host, preview in previews.items()]
