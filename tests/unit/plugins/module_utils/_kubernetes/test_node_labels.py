@@ -270,5 +270,5 @@ def test_plan_selects_the_nodes_that_the_module_changes(node: Document, earlier:
 def test_plan_prints_each_difference_once() -> None:
     found = [after_runs({"metadata": {"name": name}}, Wanted(name, {"a": "1"})) for name in ("w1", "w2")]
     wanted = {name: {"name": name, "taints": [taint("b", "2", "NoExecute")]} for name in ("w1", "w2")}
-    lines = plan.text(plan.decide(wanted, node_labels.describe(found))).splitlines()
-    assert lines[1:] == ["  remove label a=1 (w1, w2)", "  add taint b=2:NoExecute (w1, w2)"]
+    differences = plan.differences(plan.decide(wanted, node_labels.describe(found)))
+    assert differences == {"remove the label a=1": ["w1", "w2"], "add the taint b=2:NoExecute": ["w1", "w2"]}

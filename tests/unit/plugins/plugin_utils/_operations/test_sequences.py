@@ -171,7 +171,8 @@ def live(*steps):
 
 @st.composite
 def steps(draw):
-    operations, fault = st.sampled_from(sorted(OPERATIONS)), draw(st.sampled_from(["", *FAULTS]))
+    faults = [fault for fault in FAULTS if fault != "blocked"]  # these simulated hosts have no file system
+    operations, fault = st.sampled_from(sorted(OPERATIONS)), draw(st.sampled_from(["", *faults]))
     other = draw(operations) if fault in ("killed", "together") else ""
     return Step(draw(operations), fault, other, pick=draw(st.integers(0, 9)))
 

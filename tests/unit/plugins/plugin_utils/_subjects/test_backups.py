@@ -34,7 +34,7 @@ def path(day, *, cluster="a", line="1", since=1, ca="c", name="lab"):
         *(({"keep": one}, ".keep") for one in (-1, True, 1.5, "7d")),
         *(({"s3": None, "folder": one}, ".folder") for one in ("backups", "/", "/tmp/x", "//etc/kubernetes/x", ["/a"])),
         *((one, "") for one in ({"folder": "/a"}, {"s3": None}, {"retention": 3})),
-        ({"local_disk": "yes"}, ".local_disk"),
+        ({"local_disk": "sometimes"}, ".local_disk"),
         ({"s3": "s3://a:hunter2@b"}, ".s3"),
         ({"s3": S3 | {"secret_key:hunter2": None}}, ".s3"),
         ({"s3": S3 | {"endpoint": "https://a:hunter2@b"}}, ".s3.endpoint"),
