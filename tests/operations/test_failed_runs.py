@@ -45,7 +45,7 @@ def test_preview_on_a_cluster_without_a_scheduler_is_refused_quickly() -> None:
 def test_maintenance_without_a_member_is_refused_with_its_reason() -> None:
     with stopped("etcd", ("cp3",)):
         run = playbook("-e", "etcd_maintenance_force=true", book="playbooks/etcd_maintenance.yml")
-    assert (run.result["status"], codes(run)) == ("refused", {"EtcdMemberUnhealthy"}), run.output
+    assert (run.result["status"], codes(run)) == ("refused", {"EtcdQuorum"}), run.output
     assert run.result["next"]["playbook"] == "recover"
 
 
