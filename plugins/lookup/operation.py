@@ -21,7 +21,7 @@ options:
     description:
       - Instead, return the V(unmanaged_pods) that the plan lets drains delete, or whether it V(forces_drains).
     type: str
-    choices: [unmanaged_pods, forces_drains]
+    choices: [unmanaged_pods, forces_drains, writes]
     version_added: 2.0.0
   _terms:
     description: The name of the playbook.

@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import PlanAction, publish
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import PlanAction, observations, publish
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.current_run import OBSERVATION
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.etcd_maintenance.plan import plan
 
 
@@ -18,4 +19,5 @@ class ActionModule(PlanAction):
     OPTIONS = {"observation": {"type": "str", "required": True}}
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        return publish(plan(task_vars[options["observation"]]["results"]))
+        states = observations({"scope": task_vars["ansible_play_hosts_all"], "observation": OBSERVATION}, task_vars)
+        return publish(plan(task_vars[options["observation"]]["results"], states))
