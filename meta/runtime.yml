@@ -118,6 +118,7 @@ action_groups:
     - user_access
     - verified_binaries
     - virtual_ip_info
+    - kubeadm.ha.internal.write_obstacles
     - kubeadm.ha.internal.yaml_library
 plugin_routing:
   callback:

@@ -32,6 +32,20 @@
         - name: Make the plan of this operation
           ansible.builtin.import_tasks: "../{{ __operation_plan | default('_site/tasks/plan.yml') }}"
 
+        # A task for each host would cost time in a run without changes, too.
+        - name: Check that the steps can write their files
+          kubeadm.ha.internal.write_obstacles:
+            writes: "{{ item.value }}"
+            ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+          loop: "{{ lookup('kubeadm.ha.operation', note='writes') | default({}, true) | dict2items }}"
+          loop_control:
+            label: "{{ item.key }}"
+          delegate_to: "{{ item.key }}"
+          run_once: true
+          register: __operation_write_obstacles
+          ignore_unreachable: true
+          ignore_errors: true # noqa: ignore-errors - the next task names the causes of all hosts
+
         - name: Check that the plan may begin
           kubeadm.ha.internal.operation:
             step: approve

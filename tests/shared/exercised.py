@@ -117,6 +117,7 @@ BY_FILE = {
 """If all tests of such a file pass, it must have run these. A unit test checks that none is missing."""
 
 UNRECORDED = {
+    "tests/unit/test_write_obstacles.py": ("write_obstacles",),
     "tests/unit/test_yaml_library.py": ("yaml_library",),
     "tests/etcd/test_image.py": ("etcd_image",),  # as a function
     "tests/etcd/test_restore.py": ("etcd_restore",),  # the same

@@ -49,6 +49,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import (
     strategy,
     success,
     task_errors,
+    write_check,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import (
     PlanAction,
@@ -86,6 +87,7 @@ class ActionModule(PlanAction):
             _check_cluster(run)
         elif step == "approve":
             _check_cluster(run)
+            refuse(write_check.problems(run.variables))
             approve_step.approve(run)
         elif step == "hold":
             _hold_lease(run)

@@ -107,6 +107,7 @@ def publish(plan: Plan) -> dict[str, Any]:
         leave(plan.left)
     if is_first_plan:
         run_notes.add(steps=[vars(change) for change in plan.changes], charts=plan.digests)
+        run_notes.add(writes={host: vars(writes) for host, writes in plan.writes.items()})
     elif plan.continues:
         noted_steps.add(plan.changes)
     return {**plan.values, "groups": plan.groups}

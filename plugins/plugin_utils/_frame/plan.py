@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, by_value
+from ansible_collections.kubeadm.ha.plugins.module_utils._rehearsal.writes import Writes
 
 from .approval import Change
 
@@ -35,6 +36,7 @@ class Step:
         rebuilds: it creates or destroys its subject.
         is_routine: see ``Change``.
         covered_by: see ``Change``.
+        writes: its files on each of the hosts. The run does not begin if one of them cannot be written.
     """
 
     description: str
@@ -44,6 +46,7 @@ class Step:
     rebuilds: bool = False
     is_routine: bool = False
     covered_by: str = ""
+    writes: Writes | None = None
 
     @property
     def changes(self) -> list[Change]:
@@ -91,6 +94,20 @@ class Plan:
     def changes(self) -> list[Change]:
         """What a person approves, each change once."""
         return list(dict.fromkeys(change for step in self.steps for change in step.changes))
+
+    @property
+    def writes(self) -> dict[str, Writes]:
+        """The files of all steps, for each host that has any."""
+        by_host: dict[str, Writes] = {}
+        for step in self.steps:
+            if step.writes is None or step.writes == Writes():
+                continue
+            for host in step.hosts:
+                writes = by_host.setdefault(host, Writes())
+                writes.overwritten += step.writes.overwritten
+                writes.replaced += step.writes.replaced
+                writes.folders |= step.writes.folders
+        return by_host
 
     @property
     def groups(self) -> dict[str, list[str]]:

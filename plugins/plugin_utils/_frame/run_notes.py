@@ -69,6 +69,7 @@ class RunNotes(TypedDict, total=False):
         goal: the digest of the inventory. The action ``inventory_check`` writes it.
         charts: the digests of the charts that the plan installs, from the action that makes the plan.
         steps: the fields of each ``approval.Change``, from ``action.publish``.
+        writes: by host, the fields of the ``Writes`` of its steps, from the same function.
         unmanaged_pods: the pods without a controller that the drains delete, from the action ``drain_plan``.
         forces_drains: whether the inventory lets drains delete each such pod, from the same action.
         digest: the digest of the plan, from the step ``approve``.
@@ -95,6 +96,7 @@ class RunNotes(TypedDict, total=False):
     goal: str
     charts: Sequence[Any] | None
     steps: list[dict[str, Any]]
+    writes: dict[str, dict[str, Any]]
     unmanaged_pods: list[str]
     forces_drains: bool
     digest: str

@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 
 from ..._frame.approval import CONTROLLER
 from ..._frame.plan import Plan, Step, each
-from . import ca_rotation, printing, renewal
+from . import ca_rotation, printing, renewal, written
 from .ca_rotation import Rotation
 from .renewal import Renewal, Work
 from .request import Request
@@ -29,6 +29,8 @@ def plan(request: Request) -> Plan:
         steps = _rotation_steps(request, rotation)
     else:
         steps = _renewal_steps(request, due)
+    if request.changes_certificates:
+        steps += _files(request, due, rotation)
     has_work = request.rotates or bool(due.work or request.due_kubeconfigs)
     restarting = _restarting_hosts(request, due, rotation)
     steps.append(Step("", _hosts_to_check(request, restarting) if has_work else [], "certificates_look_first"))
@@ -75,6 +77,16 @@ def _rotation_steps(request: Request, rotation: Rotation) -> list[Step]:
         Step(f"do {stage}", hosts, covered_by=stage),
         Step("renew the kubeconfigs that do not trust the same CAs", [CONTROLLER], covered_by=CLUSTER),
         *(Step("", [name], group) for name, change in rotation.steps.items() for group in change.groups),
+    ]
+
+
+def _files(request: Request, due: Renewal, rotation: Rotation) -> list[Step]:
+    if not request.rotates:
+        return [Step("", [name], writes=written.by_renewal(work)) for name, work in due.work.items()]
+    return [
+        Step("", [name], writes=written.by_stage(rotation.stage, rotation.steps[name], host.trust))
+        for name, host in request.answering.items()
+        if host.trust and name in rotation.steps
     ]
 
 

@@ -11,8 +11,11 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Any
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ENCRYPTION_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._rehearsal.writes import Writes
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
+from ansible_collections.kubeadm.ha.plugins.module_utils._security.keys import IDENTITY, RETIRED
 
 from ..._frame.plan import Plan, Step
 from ..._input.profile_parts import ENCRYPTION, Profile
@@ -51,7 +54,19 @@ def plan(request: Request) -> Plan:
 
     key = rotation.target.partition("-")[0]  # the rest of a new key's name is random, and would change the digest
     steps = [Step(key_rotation.STAGES[stage], sorted(answers), covered_by=f"key {key}") for stage in rotation.stages]
+    if rotation.stages:
+        steps += [Step("", [host], writes=_files(request.action, rotation, keys)) for host, keys in keyrings.items()]
     return Plan(steps=steps, text=text, refusals=rotation.refusals, values=values)
+
+
+def _files(action: str, rotation: Rotation, keyring: Keyring) -> Writes:
+    """Return what the stages write on a control plane with these keys."""
+    present = set(keyring.labels)
+    if action == SHARE:
+        return Writes(replaced=[ENCRYPTION_FILE] if set(rotation.needed) - present else [])
+    if present - {rotation.target, IDENTITY}:
+        return Writes(replaced=[ENCRYPTION_FILE, RETIRED])
+    return Writes(replaced=[] if present == {rotation.target} else [ENCRYPTION_FILE])
 
 
 def _provider(profile: Profile, keyrings: Mapping[str, Keyring]) -> str:

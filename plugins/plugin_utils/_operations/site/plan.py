@@ -23,7 +23,7 @@ from ..._input.wanted import Wanted
 from ..._state import in_force
 from ..._state.observation import Observation
 from ..._subjects.hosts import runtime_support, selinux
-from . import build, default_enforcer, kubespray, mode, site, steps
+from . import build, default_enforcer, kubespray, mode, site, steps, written
 from .access import Access
 from .charts_and_images import cluster_state
 from .content_plan import ContentPlan
@@ -116,7 +116,9 @@ def plan(request: Request) -> Plan:
     values = site.result(wanted, observations, decided, request.mode)
     values |= {"network": _network(request, wanted), "planned_files": _planned_files(request, decided)}
     digests = [content["digest"] for content in (*decided.charts, *decided.manifests.get("steps", ()))]
-    return Plan(decided.work, text, values=values, digests=digests, continues=not is_build)
+    # A repair does all that it can, so no file keeps it from beginning.
+    files = written.steps(wanted, observations, decided) if is_build else ()
+    return Plan([*decided.work, *files], text, values=values, digests=digests, continues=not is_build)
 
 
 def _wanted_in_this_mode(request: Request) -> Wanted:

@@ -105,7 +105,7 @@ CODES = {
         "Let the program use another port. A Service with the same port would not work.",
     ),
     "NotWritable": Code(
-        "An upgrade or a join cannot write a file or a folder. It is immutable, append-only, or on a read-only mount.",
+        "A planned step cannot write a file or a folder. It is immutable, append-only, or on a read-only mount.",
         "Remove the attribute with `chattr`, or mount the file system for writing.",
     ),
     "NumCPU": Code("A control plane has fewer than 2 CPUs.", "Add CPUs."),
