@@ -10,3 +10,6 @@ bugfixes:
   - upgrade - the snapshot, and the import and deletion of images, are steps of the plan.
   - certificates - the plan names the kubeconfigs that are due. It refuses any renewal that would stop at a dead etcd member.
   - certificates - the summary names certificates that expire within ``certificates_days``, but are too new to be renewed.
+  - site - the plan names objects of manifests and of the pod network that differ from the cluster. They count as drift, and need an approval.
+  - site - a new user, or a new group of a user, needs an approval. The first run records the present users in the ConfigMap ``kubeadm-ha-users``.
+  - site - the plan refuses a ClusterRole in ``cluster_users`` that does not exist, unless a chart or a manifest of the run may bring it.

@@ -12,6 +12,7 @@
       run_once: true
       vars:
         ansible_pipelining: true # otherwise Ansible writes the objects to a temporary file on the host
+      when: cluster_plan_made.mode != 'build' or not __site_differences.is_in_place | default(false) # the plan has compared them
 
 - name: Install the charts
   hosts: plan_charts
@@ -57,7 +58,9 @@
       register: __site_manifests
       vars:
         ansible_pipelining: true # otherwise Ansible writes the objects to a temporary file on the host
-      when: __site_charts | default({}) is not failed
+      when:
+        - __site_charts | default({}) is not failed
+        - cluster_plan_made.mode != 'build' or not __site_differences.is_in_place | default(false)
       ignore_errors: true # the run completes the cluster, and fails at its end # noqa: ignore-errors
 
 - name: Configure CoreDNS
@@ -185,6 +188,16 @@
         cluster_verify_nodes: "{{ cluster_plan_made.nodes }}"
         cluster_verify_members: "{{ cluster_plan_made.members }}"
         cluster_verify_external_etcd: "{{ cluster_plan_made.etcd.external }}"
+      run_once: true
+
+- name: Record the users
+  hosts: plan_users:!cluster_dead
+  gather_facts: false
+  tasks:
+    - name: Record which users have got a certificate, and their groups
+      kubeadm.ha.kubernetes_objects:
+        objects: ["{{ cluster_plan_made.users.record }}"]
+      delegate_to: "{{ cluster_plan_made.api_host }}"
       run_once: true
 
 # Before the record, so that the next run tries a node again that fails here.

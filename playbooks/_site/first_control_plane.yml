@@ -119,3 +119,4 @@
       vars:
         __cni_plan: "{{ cluster_plan_made.network }}"
       run_once: true
+      when: cluster_plan_made.mode != 'build' or not __site_differences.is_in_place | default(false) # the plan has compared them

@@ -58,6 +58,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         - ``servers``: see ``published_servers``; empty without a version.
         - ``permits_proxies``: this host has a proxy, and the proxies may read the control planes.
         - ``user_bindings``: see ``users.Bound``; empty without a version.
+        - ``user_groups``: see ``users.RECORD``; empty without a version.
         - ``budgets``: see ``disruptions.blocked``; empty unless they were asked for.
     """
     try:
@@ -72,6 +73,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         servers = published_servers(api, kube_proxy=bool(kube_proxy)) if version else {}
         permits_proxies = bool(local_proxy.installed()) and bridge.is_applied(api, bridge.OF_PROXIES)
         user_bindings = [binding.as_dict() for binding in users.bound(api)] if version else []
+        user_groups = records.read(api, users.RECORD) if version else {}
         blocked = disruptions.blocked(api) if budgets else {}
     except RequestFailed as error:
         # A new server forbids all requests until it is ready. The request for its readiness needs no permissions.
@@ -97,6 +99,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         "servers": servers,
         "permits_proxies": permits_proxies,
         "user_bindings": user_bindings,
+        "user_groups": user_groups,
         "budgets": blocked,
     }
 

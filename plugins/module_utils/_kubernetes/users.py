@@ -20,6 +20,8 @@ from .client import KubeApi
 # system:masters, this binding can be removed.
 ADMINS = "kubeadm:cluster-admins"
 ADMIN = "kubeadm-ha-admin"
+# The ConfigMap with the groups of each user who has got a certificate.
+RECORD = "kubeadm-ha-users"
 # The first minor that supports the lifetime of a certificate in its request (spec.expirationSeconds; KEP-2784).
 LIFETIME_MINOR = 22
 

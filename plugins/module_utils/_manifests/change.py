@@ -42,6 +42,7 @@ class Change:
 
     Attributes:
         objects: kind and name of the changed objects.
+        by_entry: those of them that ``apply`` has changed, by the name of their entry.
         untouched: the same for those of entries with ``once`` that exist already.
     """
 
@@ -53,6 +54,7 @@ class Change:
         self._changed_groups: set[str] = set()
         self._last_read: Document | None = None
         self.objects: list[str] = []
+        self.by_entry: dict[str, list[str]] = {}
         self.diffs: list[dict[str, str]] = []
         self.untouched: list[str] = []
         self.changes_record = False
@@ -69,7 +71,9 @@ class Change:
         for manifest, wanted in sorted(queue, key=lambda pair: apply.rank(pair[1])):
             if self._digest(manifest) != manifest.digest:
                 self._set_digest(manifest, "")
+            earlier = len(self.objects)
             self._apply_when_possible(manifest, wanted)
+            self.by_entry.setdefault(manifest.name, []).extend(self.objects[earlier:])
             remaining[manifest.name] -= 1
             if not remaining[manifest.name]:
                 self._set_digest(manifest, manifest.digest)

@@ -21,6 +21,7 @@ _OF_API = (
     *("nodes", "labels", "subnets", "network", "dns", "versions", "settings", "budgets", "servers"),
     "permits_proxies",
     "user_bindings",
+    "user_groups",
 )
 
 
@@ -167,6 +168,7 @@ class Observation:
         servers: see ``cluster_facts.published_servers``.
         permits_proxies: see ``cluster_facts.api_state``.
         user_bindings: see there.
+        user_groups: see there.
         security: see there.
         backup: see ``installed.observe``.
         releases: those of Helm; see ``releases.observe``. Empty if they were not asked for.
@@ -234,6 +236,7 @@ class Observation:
     servers: Mapping[str, str] = field(default_factory=dict)
     permits_proxies: bool = False
     user_bindings: tuple[Mapping[str, Any], ...] = ()
+    user_groups: Mapping[str, list[str]] = field(default_factory=dict)
     security: Security = field(default_factory=Security)
     releases: Mapping[str, Any] = field(default_factory=dict)
     certificate_timer: Mapping[str, Any] = field(default_factory=dict)

@@ -9,7 +9,7 @@ The role ``cluster_verify`` carries them out, with the action ``kubeconfigs``.
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -17,7 +17,7 @@ from ansible.module_utils.common.validation import check_type_path
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import users
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import records, users
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 
 from ..._frame import git_ignore, kubeconfig_files
@@ -38,11 +38,15 @@ class Access:
         administrator: the step for the administrator's kubeconfig, which a new cluster gets early.
         others: the steps for all other files, and for the roles of users.
         refusals: the files that the run must not write.
+        new_bindings: the roles that users get.
+        record: the ConfigMap with the users and their groups, if it changes.
     """
 
     administrator: list[Step] = field(default_factory=list)
     others: list[Step] = field(default_factory=list)
     refusals: list[Problem] = field(default_factory=list)
+    new_bindings: list[users.Binding] = field(default_factory=list)
+    record: dict[str, Any] = field(default_factory=dict)
 
 
 def read(inventory: Inventory, wanted: Wanted, cluster: Observation) -> Access:
@@ -54,8 +58,9 @@ def read(inventory: Inventory, wanted: Wanted, cluster: Observation) -> Access:
     options = _options(inventory, host, wanted, cluster)
     administrator, *others = kubeconfig_files.owners(options)
 
-    access = Access()
-    access.others += _binding_steps(options["users"], cluster)
+    bound = map(users.Bound.from_dict, cluster.user_bindings)
+    added, removed = users.decide(bound, users.wanted_bindings(options["users"]))
+    access = Access(others=_binding_steps(added, removed), new_bindings=added)
     for owner in (administrator, *others):
         steps = access.administrator if owner is administrator else access.others
         name = _shown(owner.path, inventory)
@@ -71,6 +76,10 @@ def read(inventory: Inventory, wanted: Wanted, cluster: Observation) -> Access:
             options, present.config.ca if is_of_cluster and present else ""
         ):
             access.others.append(_file_step(f"write {_shown(path, inventory)} for OpenID Connect", path))
+    groups = {owner.name: sorted(set(owner.groups)) for owner in others}
+    if groups != cluster.user_groups:
+        access.others += _record_steps(groups, cluster.user_groups)
+        access.record = records.described(users.RECORD, groups)
     return access
 
 
@@ -97,8 +106,20 @@ def _options(inventory: Inventory, host: str, wanted: Wanted, cluster: Observati
     }
 
 
-def _binding_steps(listed: list[Mapping[str, Any]], cluster: Observation) -> list[Step]:
-    added, removed = users.decide(map(users.Bound.from_dict, cluster.user_bindings), users.wanted_bindings(listed))
+def _record_steps(wanted: Mapping[str, list[str]], recorded: Mapping[str, list[str]]) -> list[Step]:
+    """A certificate leaves no trace in the cluster. Only the record tells a new user from a missing kubeconfig."""
+    descriptions = [
+        f"record the user {name}{_in_groups(groups)}" for name, groups in wanted.items() if recorded.get(name) != groups
+    ]
+    descriptions += [f"delete the record of the user {name}" for name in sorted(recorded.keys() - wanted.keys())]
+    return [Step(description, [CLUSTER]) for description in descriptions]
+
+
+def _in_groups(groups: Sequence[str]) -> str:
+    return f", in the groups {', '.join(groups)}" if groups else ""
+
+
+def _binding_steps(added: Sequence[users.Binding], removed: Sequence[users.Bound]) -> list[Step]:
     descriptions = [f"give the user {binding.user} {_role(binding)}" for binding in added]
     for bound in removed:
         if bound.binding:
@@ -116,9 +137,8 @@ def _role(binding: users.Binding) -> str:
 def _described(owner: Owner) -> str:
     if owner.name == users.ADMIN:
         return "the administrator"
-    groups = f", in the groups {', '.join(owner.groups)}" if owner.groups else ""
     days = f", for {owner.days} days" if owner.days else ""
-    return f"the user {owner.name}{groups}{days}"
+    return f"the user {owner.name}{_in_groups(owner.groups)}{days}"
 
 
 def _file_step(description: str, path: str) -> Step:

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import datetime
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ENCRYPTION_FILE
@@ -23,7 +23,8 @@ from ..._input.wanted import Wanted
 from ..._state import in_force
 from ..._state.observation import Observation
 from ..._subjects.hosts import runtime_support, selinux
-from . import build, default_enforcer, kubespray, mode, site, steps, written
+from ..._subjects.manifest_steps import COMPARE
+from . import build, default_enforcer, differences, kubespray, mode, site, steps, written
 from .access import Access
 from .charts_and_images import cluster_state
 from .content_plan import ContentPlan
@@ -115,6 +116,7 @@ def plan(request: Request) -> Plan:
         return Plan(text=text, refusals=decided.refusals, heading=heading)
     values = site.result(wanted, observations, decided, request.mode)
     values |= {"network": _network(request, wanted), "planned_files": _planned_files(request, decided)}
+    values |= {"compared": differences.to_compare(decided), "users": _users(decided)}
     digests = [content["digest"] for content in (*decided.charts, *decided.manifests.get("steps", ()))]
     # A repair does all that it can, so no file keeps it from beginning.
     files = written.steps(wanted, observations, decided) if is_build else ()
@@ -189,6 +191,15 @@ def _network(request: Request, wanted: Wanted) -> dict[str, Any]:
     if request.network.get("paused"):  # only upgrade.yml goes on with a release that may have failed
         network["paused"] = True
     return network
+
+
+def _users(decided: build.Plan) -> dict[str, Any]:
+    """Return the new record of the users, and the new bindings whose roles must exist before the run."""
+    applies_manifests = any(step["action"] != COMPARE for step in decided.manifests.get("steps", ()))
+    installs_network = decided.has_network_objects and not decided.network
+    may_bring_roles = decided.charts or applies_manifests or installs_network or build.initialising(decided)
+    bindings = [] if may_bring_roles else decided.access.new_bindings
+    return {"record": decided.access.record, "checked_bindings": [asdict(binding) for binding in bindings]}
 
 
 def _planned_files(request: Request, decided: build.Plan) -> list[dict[str, Any]]:

@@ -28,6 +28,7 @@ from ..._subjects.manifest_steps import COMPARE
 from . import backups, build, etcd_protection, renewals, setting_steps
 
 PREPARE = "plan_prepare"
+NETWORK_OBJECTS = "apply the objects of the pod network where they differ"
 _NODES = (build.CONTROL_PLANE, build.WORKER)
 
 
@@ -168,10 +169,9 @@ def _network(wanted: Wanted, plan: build.Plan) -> Step:
     if not plan.has_network_objects:
         is_recorded = plan.network or wanted.network in (pod_network.NONE, "")
         return Step("" if is_recorded else f"record the pod network {wanted.network}", nodes, "plan_network", CLUSTER)
-    # Only the API server can compare manifests, so each run applies them. The digest has their content.
+    # Only the API server can compare manifests: see differences.py.
     is_routine = bool(plan.network) and "applied" not in plan.network
-    description = "apply the objects of the pod network where they differ"
-    return Step(description, nodes, "plan_network", CLUSTER, is_routine=is_routine)
+    return Step(NETWORK_OBJECTS, nodes, "plan_network", CLUSTER, is_routine=is_routine)
 
 
 def _joins(wanted: Wanted, observations: build.Observations, plan: build.Plan) -> list[Step]:
@@ -223,9 +223,12 @@ def _add_ons(plan: build.Plan) -> list[Step]:
     ]
 
 
+def of_manifest(manifest: Mapping[str, Any]) -> str:
+    return "{action} the manifest {name}: {reason}".format_map(manifest)
+
+
 def _manifest(manifest: Mapping[str, Any]) -> Step:
-    description = "{action} the manifest {name}: {reason}".format_map(manifest)
-    return Step(description, [CLUSTER], is_routine=manifest["action"] == COMPARE)
+    return Step(of_manifest(manifest), [CLUSTER], is_routine=manifest["action"] == COMPARE)
 
 
 def _chart(chart: Mapping[str, Any]) -> Step:
@@ -251,6 +254,7 @@ def _finish(wanted: Wanted, observations: build.Observations, plan: build.Plan) 
         Step("stop the proxy of kubespray", sorted(plan.unused_proxies), "plan_kubespray_proxy"),
         *([] if build.initialising(plan) else plan.access.administrator),
         *plan.access.others,
+        Step("", build.hosts_of(plan, *_NODES) if plan.access.record else [], "plan_users"),
         *renewals.steps(wanted, with_renewals),
         *backups.steps(wanted, with_backups),
     ]

@@ -103,6 +103,7 @@ class RunningInventory:
             backup={"installed": True, "runs": True, "status": status, "local": ["last"]},
             certificate_timer={"schedule": DEFAULT_RENEWAL, "configured": DEFAULT_RENEWAL},
             user_bindings=tuple(users.Bound.read(one.document()).as_dict() for one in users.wanted_bindings([JANE])),
+            user_groups={"jane": []},
         )
 
     def _prepare(self):

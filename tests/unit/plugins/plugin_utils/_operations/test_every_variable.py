@@ -4,6 +4,8 @@
 A new variable needs no work here if its other value follows from its declaration. Otherwise, add one to OTHER_VALUES.
 """
 
+import json
+
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER
@@ -164,6 +166,8 @@ def test_plan_names_the_users_that_get_and_lose_roles(cluster):
         "Step for cluster: give the user night-shift the role cluster-admin in the whole cluster",
         "Step for cluster: take from the user jane the role view in the namespace shop",
         "Step for controller: write night-shift.kubeconfig with a new key for the user night-shift, in the groups ops",
+        "Step for cluster: record the user night-shift, in the groups ops",
+        "Step for cluster: delete the record of the user jane",
     ]
 
 
@@ -174,9 +178,28 @@ def test_kubeconfig_that_is_only_missing_is_shown_and_keeps_the_digest(cluster, 
 
 
 def test_other_groups_of_a_user_need_an_approval(cluster):
-    (change,) = cluster.plan(cluster_users=[JANE | {"groups": ["admins"]}]).changes
-    assert "in the groups admins" in change.action
-    assert not change.is_routine
+    changes = cluster.plan(cluster_users=[JANE | {"groups": ["admins"]}]).changes
+    assert [change.subject for change in changes] == ["controller", "cluster"]
+    assert all("in the groups admins" in change.action and not change.is_routine for change in changes)
+
+
+@pytest.mark.parametrize("listed", [[JANE, {"name": "joe", "groups": ["admins"]}], [JANE | {"groups": ["admins"]}]])
+def test_new_member_of_a_group_needs_an_approval_also_without_any_kubeconfig(cluster, tmp_path, listed):
+    plan = cluster.plan(cluster_users=listed, cluster_kubeconfig_path=str(tmp_path / "config"))
+    actions = [change.action for change in plan.changes if not change.is_routine]
+    assert actions == [f"record the user {listed[-1]['name']}, in the groups admins"]
+    assert "Record the users" in [play["name"] for play, _hosts in site_plays.running(cluster.groups, plan)]
+    recorded = json.loads(plan.values["users"]["record"]["data"]["record"])
+    assert recorded == {user["name"]: user.get("groups", []) for user in listed}
+
+
+def test_plan_checks_a_new_role_unless_a_manifest_may_bring_it(cluster, unchanged):
+    listed = [JANE | {"bindings": [*JANE["bindings"], {"cluster_role": "veiw"}]}]
+    role = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "veiw"}}
+    alone = cluster.plan(cluster_users=listed)
+    with_manifest = cluster.plan(cluster_users=listed, cluster_manifests=[{"name": "roles", "objects": [role]}])
+    assert alone.values["users"]["checked_bindings"] == [{"user": "jane", "cluster_role": "veiw", "namespace": ""}]
+    assert with_manifest.values["users"]["checked_bindings"] == unchanged.values["users"]["checked_bindings"] == []
 
 
 def test_variable_of_the_role_for_kube_vip_or_keepalived_has_a_step(cluster):

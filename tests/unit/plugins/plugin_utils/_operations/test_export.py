@@ -60,6 +60,7 @@ def cluster(recorded=(), manifest=None, shared=(), own=((), ()), version="1.34.3
         "answers": True,
         "permits_proxies": False,
         "user_bindings": [],
+        "user_groups": {},
         "nodes": {name: {"control_plane": name == "cp1", "address": one} for name, one in ADDRESSES.items()},
         "labels": json.dumps(dict.fromkeys(ADDRESSES, node)),
         **{key: {} for key in ("etcd", "network", "servers")},
