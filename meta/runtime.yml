@@ -92,6 +92,7 @@ action_groups:
     - pki_import
     - pod_addresses
     - pod_bridge
+    - kubeadm.ha.internal.plan_differences
     - kubeadm.ha.internal.pod_probe
     - reboot_info
     - kubeadm.ha.internal.reboot_plan

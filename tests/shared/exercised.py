@@ -105,6 +105,7 @@ BY_FILE = {
         "upgrade_rehearsal",
         "upgrade_settings",
         "upgrade_verdict",
+        "plan_differences",
     ),
     "tests/systems/test_self_hosting.py": ("self_hosting.yml", "self_hosting_check", "self_hosting_plan"),
     "tests/upgrade/test_export.py": ("kubespray_node",),

@@ -54,6 +54,10 @@ changed_objects:
   type: list
   elements: str
   sample: [Application root]
+changed_by_entry:
+  description: The same for each entry that the module has applied, by its name.
+  returned: success, with a running cluster
+  type: dict
 """
 
 import base64
@@ -116,7 +120,9 @@ def main() -> None:
         found = f"that {some(change.untouched)} existed already"
         module.warn(str(Problem(CLUSTER, "cluster_manifests", found, "new objects", action, "UnappliedChange")))
     changed = bool(change.objects) or change.changes_record
-    module.exit_json(changed=changed, changed_objects=change.objects, diff=change.diffs)
+    module.exit_json(
+        changed=changed, changed_objects=change.objects, changed_by_entry=change.by_entry, diff=change.diffs
+    )
 
 
 if __name__ == "__main__":
