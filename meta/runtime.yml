@@ -248,3 +248,4 @@ plugin_routing:
     internal.upgrade_settings: *with_yaml
     user_access: *with_yaml
     virtual_ip_info: *with_yaml
+    internal.write_obstacles: *with_yaml
