@@ -13,3 +13,5 @@ bugfixes:
   - site - the plan names objects of manifests and of the pod network that differ from the cluster. They count as drift, and need an approval.
   - site - a new user, or a new group of a user, needs an approval. The first run records the present users in the ConfigMap ``kubeadm-ha-users``.
   - site - the plan refuses a ClusterRole in ``cluster_users`` that does not exist, unless a chart or a manifest of the run may bring it.
+  - upgrade, recover - the pull of images, the restart of pods with former certificates, and the snapshot of a repair are steps of the plan.
+  - site - with ``--check``, the plan refuses a package that no repository has, also if the host's lists of apt are old or empty.

@@ -25,18 +25,22 @@ _INDEXES = "/var/lib/apt/lists/*_Packages*"
 _HELPER = "/usr/lib/apt/apt-helper"
 _LIMITS = ("Acquire::Retries=0", "Acquire::http::Timeout=3", "APT::Sandbox::User=root")
 _PATIENCE_SECONDS = "10"
+_UPDATE_SECONDS = "60"
 _URI = re.compile(r"^'(http\S+/InRelease)'", re.MULTILINE)
 _ANSWER = re.compile(r"^Get:\d+ (\S+)", re.MULTILINE)
 # "Connection timed out" comes from a server that accepted the connection, and is only slow.
 _ERROR = re.compile(r"^Err:\d+ (\S+)\n  (?!Connection timed out)(.+)", re.MULTILINE)
+# apt-get ends with the status 0 if a server does not answer.
+_ANY_ERROR = re.compile(r"^Err:", re.MULTILINE)
 _ORIGIN = re.compile(r"^ *(\S+) \| +\S+ \| +(\S+) ([^\s/]*).* Packages$", re.MULTILINE)
 
 
-def unavailable(packages: Mapping[str, str]) -> dict[str, str]:
+def unavailable(packages: Mapping[str, str], *, fetches_lists: bool = False) -> dict[str, str]:
     """Packages that are not installed, and that apt cannot install.
 
     Args:
         packages: names, each with the URL of its flat repository. An empty URL means the repositories of the host.
+        fetches_lists: if the old lists of the host lack a package, look into new ones. This takes some seconds.
 
     Returns:
         By name, the repository that does not answer, with the reason. Empty if no repository has the package.
@@ -45,10 +49,10 @@ def unavailable(packages: Mapping[str, str]) -> dict[str, str]:
         return dnf_check.unavailable(packages)
     status = apt.parse_status(_run("dpkg-query", "--show", f"--showformat={apt.STATUS_FORMAT}", *packages))
     lacking = {name: url for name, url in packages.items() if name not in status}
-    return _ask(lacking) if lacking else {}
+    return _ask(lacking, fetches_lists=fetches_lists) if lacking else {}
 
 
-def _ask(packages: Mapping[str, str]) -> dict[str, str]:
+def _ask(packages: Mapping[str, str], *, fetches_lists: bool) -> dict[str, str]:
     own = {name for name, url in packages.items() if not url}
     sources: dict[str, set[str]] = {}
     for name, url, suite in _ORIGIN.findall(_run("apt-cache", "madison", *own)):
@@ -69,7 +73,19 @@ def _ask(packages: Mapping[str, str]) -> dict[str, str]:
             found[name] = f"{failed[0]} ({errors[failed[0]].strip(' :')})"
         elif name in unknown and _lists_are_valid():
             found[name] = ""
+    if fetches_lists and unknown and not found and not _lists_are_valid():
+        return dict.fromkeys(sorted(_not_in_new_lists(unknown)), "")
     return found
+
+
+def _not_in_new_lists(names: set[str]) -> set[str]:
+    """Update a copy of the lists. If this fails for any repository, that one may have the packages."""
+    with tempfile.TemporaryDirectory() as folder:
+        options = [*apt.with_copied_lists(folder), *(f"--option={limit}" for limit in _LIMITS)]
+        update = _completed("timeout", _UPDATE_SECONDS, "apt-get", "update", *options)
+        if update.returncode or _ANY_ERROR.search(update.stdout):
+            return set()
+        return names - {name for name, _url, _suite in _ORIGIN.findall(_run("apt-cache", *options, "madison", *names))}
 
 
 def _fetch(uris: Collection[str]) -> tuple[set[str], dict[str, str]]:
@@ -89,6 +105,10 @@ def _lists_are_valid() -> bool:
 
 
 def _run(*argv: str) -> str:
+    return _completed(*argv).stdout
+
+
+def _completed(*argv: str) -> subprocess.CompletedProcess[str]:
     environment = {**os.environ, **apt.ENVIRONMENT}
     # pylint: disable-next=ansible-bad-function  # run_command needs the module, which the facts do not have
-    return subprocess.run(argv, capture_output=True, text=True, check=False, env=environment).stdout
+    return subprocess.run(argv, capture_output=True, text=True, check=False, env=environment)

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+from pathlib import Path
 
 import pytest
 
@@ -66,3 +67,24 @@ def test_missing_output_is_no_problem(fetched: dict[str, str]) -> None:
 def test_empty_lists_show_no_missing_package(fetched: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(package_check, "_INDEXES", "/nonexistent/*")
     assert package_check.unavailable({"nosuch": ""}) == {}
+
+
+@pytest.mark.skipif(not os.path.exists(package_check._HELPER), reason="needs apt")
+def test_new_lists_show_what_the_old_ones_cannot(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    repository, lists = tmp_path / "repository", tmp_path / "lists"
+    repository.mkdir()
+    lists.mkdir()
+    (repository / "Packages").write_text("Package: offered\nVersion: 1\nArchitecture: all\nFilename: a.deb\n")
+    (tmp_path / "sources.list").write_text(f"deb [trusted=yes] file:{repository} ./\n")
+    (tmp_path / "apt.conf").write_text(f'Dir::Etc "{tmp_path}"; Dir::State::lists "{lists}"; Dir::Cache "{tmp_path}";')
+    monkeypatch.setenv("APT_CONFIG", str(tmp_path / "apt.conf"))
+    monkeypatch.setattr(package_check.apt, "LISTS", str(lists))
+    monkeypatch.setattr(package_check, "_INDEXES", f"{lists}/*_Packages*")
+    asked = {"offered": "", "nosuch": ""}
+
+    assert package_check.unavailable(asked) == {}
+    assert package_check.unavailable(asked, fetches_lists=True) == {"nosuch": ""}
+    assert not list(lists.glob("*_*"))
+
+    (repository / "Packages").unlink()
+    assert package_check.unavailable(asked, fetches_lists=True) == {}

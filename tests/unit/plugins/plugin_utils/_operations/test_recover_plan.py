@@ -9,6 +9,8 @@ import pytest
 from ansible.template import Templar
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import approval
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import diagnosis, recover, request
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.plan import plan
@@ -125,3 +127,17 @@ def test_limit_is_an_error() -> None:
     assert request.hosts_left_out({**groups, "scope": ["cp1", "cp2", "lb1"]}) == []
     (problem,) = request.hosts_left_out({**groups, "scope": ["cp1"]})
     assert (problem.found, problem.code) == ("cp2, lb1 left out", "HostLeftOut")
+
+
+def test_snapshot_has_a_step_whose_host_does_not_change_the_digest():
+    on_cp2, on_cp3 = (Action(recover.SNAPSHOT, host, host, host).step.changes for host in ("cp2", "cp3"))
+    assert approval.lines(on_cp2) == ["Step for cp2: take a snapshot of etcd on cp2"]
+    assert approval.digest("goal", "id", on_cp2) == approval.digest("goal", "id", on_cp3)
+
+
+def test_text_lists_the_actions_only_if_a_refusal_leaves_out_the_steps():
+    recovery = made(Action(recover.WIPE, "cp2", "cp2", "cp2"), Action(recover.BUILD, "", "", ""))
+    assert "rename its data" not in recover.text(WANTED, recovery)
+    recovery.refusals.append(Problem("cp1", "disk", "no space", "some", "Free it.", "DiskSpace"))
+    assert "rename its data" not in recover.text(WANTED, recovery, apply=False)
+    assert "rename its data" in recover.text(WANTED, recovery)

@@ -33,10 +33,27 @@ def test_check_mode_has_the_same_steps_and_gives_no_play_a_host():
         "Step for cp1, cp2, cp3: upgrade the control plane to 1.35.9",
         "Step for cp1, cp2, cp3: upgrade the control plane to 1.36.2",
         "Step for cp1, cp2, cp3, w1: drain the node, and upgrade the kubelet from v1.34.3",
+        "Step for cp1, cp2, cp3: restart the pods that still use former certificates",
     ]
     assert hosts_of(applied, "upgrade_round_2") == ["cp1", "cp2", "cp3"]
     assert len(hosts_of(applied, "upgrade_snapshot")) == 1
     assert (checked.changes, checked.groups) == (applied.changes, {})
+
+
+@pytest.mark.parametrize(
+    ("present", "has_bundle", "hosts"),
+    [("1.35.1", False, ["cp1", "cp2", "cp3", "w1"]), ("1.35.1", True, []), ("1.36.2", False, [])],
+)
+def test_hosts_that_pull_images_have_a_step(present, has_bundle, hosts):
+    cluster = Cluster.of(present, workers=1)
+    running = {part: {} for part in ("missing", "patched", "arguments", "mounts", "names")}
+    running["image"] = f"registry.example.com/kube-apiserver:v{present}"
+    seen = {host: replace(look, control_plane=running) for host, look in cluster.looks().items()}
+    asked = request(cluster.wanted(versions.parse("1.36.2")), seen, upgrade.Ask(NEWEST))
+    result = plan(replace(asked, has_bundle=has_bundle), check_mode=False)
+    assert not result.refusals
+    assert [change.subject for change in result.changes if change.action == "pull the new images"] == hosts
+    assert bool(result.changes) == (present != "1.36.2")
 
 
 def rehearsed(result):
