@@ -578,7 +578,7 @@ def main() -> None:
         patch_files=patch_files.observe(),
         backup=backup.observe(module.run_command),
         offline=offline.observe(module, options["packages"]) if options["bundle"] else {},
-        unavailable={} if is_unchanged or (options["bundle"] and offline.has_apt(module)) else _unavailable(options),
+        unavailable={} if is_unchanged or (options["bundle"] and offline.has_apt(module)) else _unavailable(module),
         **{**found, **programs.collect()},
     )
 
@@ -597,8 +597,10 @@ def _probe_virtual_ip(options: dict[str, Any]) -> dict[str, Any] | None:
     return virtual_ip_probe.look(options["virtual_ip"], options["virtual_router_id"], options["virtual_ip_interface"])
 
 
-def _unavailable(options: dict[str, Any]) -> dict[str, str]:
-    return {**package_check.unavailable(options["packages"]), **download_check.unavailable(options["programs"])}
+def _unavailable(module: AnsibleModule) -> dict[str, str]:
+    # A real run updates the lists of the host soon, and would download them twice.
+    packages = package_check.unavailable(module.params["packages"], fetches_lists=module.check_mode)
+    return {**packages, **download_check.unavailable(module.params["programs"])}
 
 
 def _may_get_enforcer(found: dict[str, Any], wanted_releases: list[str]) -> bool:

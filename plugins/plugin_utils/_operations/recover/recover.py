@@ -175,8 +175,10 @@ class Action:
     @property
     def step(self) -> Step:
         """The action in the plan. Nobody approves the snapshot, and site.yml has its own steps."""
-        description = "" if self.kind in (SNAPSHOT, BUILD) else str(self)
+        description = "" if self.kind == BUILD else str(self)
         hosts = [self.on] if self.on else []
+        if self.kind == SNAPSHOT:
+            return Step(description, hosts, _WORK[self.kind][1], is_routine=True)
         return Step(description, hosts, _WORK[self.kind][1], subject=self._approved_subject, rebuilds=True)
 
     @property
@@ -1004,7 +1006,8 @@ def text(wanted: Wanted, made: Recovery, *, apply: bool = True, restore: Sequenc
     lines = [f"Diagnosis of {cluster}, endpoint {wanted.endpoint}"]
     found = [f"  {one}" for one in (*sorted(made.cases), *formats.lines(map(as_record, _other_findings(made))))]
     lines += found or ([] if made.refusals or made.findings else ["  No problems."])
-    if len(made.actions) > 1 and not (restore and made.subjects(RESTORE)):
+    prints_steps = not (apply and made.refusals)
+    if len(made.actions) > 1 and not prints_steps and not (restore and made.subjects(RESTORE)):
         lines.append("Actions")
         lines += [f"  {number}. {action}" for number, action in enumerate(made.actions, start=1)]
     if made.after:

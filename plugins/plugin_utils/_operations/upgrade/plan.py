@@ -51,7 +51,7 @@ def plan(request: Request, *, check_mode: bool) -> Plan:
     text = "\n".join(_lines(request, decisions, check_mode=check_mode))
     if decisions.upgrade.refusals:
         return Plan(text=text, refusals=decisions.upgrade.refusals)
-    steps = list(_steps(request.state, decisions))
+    steps = list(_steps(request, decisions))
     return Plan(
         steps=rolling.without_groups(steps) if check_mode else steps,
         text=text,
@@ -117,12 +117,13 @@ def _check_waiting_changes(upgrade: Upgrade, state: State) -> None:
         upgrade.refusals += waiting
 
 
-def _steps(state: State, decisions: _Decisions) -> Iterator[Step]:
-    wanted, upgrade = state.wanted, decisions.upgrade
+def _steps(request: Request, decisions: _Decisions) -> Iterator[Step]:
+    wanted, upgrade = request.state.wanted, decisions.upgrade
     any_host = [min(wanted.scope)]  # for plays that delegate all their tasks
 
     yield from rolling.repeated_hooks(upgrade)
     yield Step("import images", _hosts_with(decisions.content, "images"), "upgrade_images", covered_by=CLUSTER)
+    yield Step("pull the new images", sorted(_pulls(request, decisions)), covered_by=CLUSTER)
     if upgrade.affects_etcd(wanted):
         yield Step("take a snapshot of etcd, unless this upgrade has one", decisions.rollback.hosts, covered_by=CLUSTER)
         yield Step("", any_host, "upgrade_snapshot")
@@ -155,6 +156,8 @@ def _steps(state: State, decisions: _Decisions) -> Iterator[Step]:
     # Also without other steps, because a run may have been interrupted just before this one.
     ready = [host for host in sorted(wanted.control_plane & wanted.scope) if upgrade.names.get(host) in upgrade.nodes]
     yield Step("", ready, "upgrade_static_pods")
+    renewed = [host for host in ready if any(host in hosts for hosts in upgrade.rounds)]
+    yield Step("restart the pods that still use former certificates", renewed, covered_by=CLUSTER)
     finished = [host for host in _hosts_with(decisions.content, "old_images") if host not in upgrade.order.later]
     yield Step("delete images that are no longer needed", finished, "upgrade_old_images", covered_by=CLUSTER)
 
@@ -197,7 +200,7 @@ def _values(request: Request, decisions: _Decisions) -> dict[str, Any]:
         # Before the first change
         "rehearsals": [vars(one) for one in rehearsals.of(request.state, upgrade, decisions.rollback)],
         "images": decisions.content.images,
-        "pulls": {} if request.has_bundle else _pulls(request.state, decisions),
+        "pulls": _pulls(request, decisions),
         "questions": new_version.questions(observations, upgrade.api_host, upgrade.path, upgrade.rounds),
         "snapshot": decisions.rollback.snapshot,
         "snapshot_hosts": decisions.rollback.hosts,
@@ -229,9 +232,11 @@ def _values(request: Request, decisions: _Decisions) -> dict[str, Any]:
     }
 
 
-def _pulls(state: State, decisions: _Decisions) -> dict[str, list[str]]:
+def _pulls(request: Request, decisions: _Decisions) -> dict[str, list[str]]:
     """Return the images that each host pulls before the first restart."""
-    upgrade = decisions.upgrade
+    if request.has_bundle:
+        return {}
+    state, upgrade = request.state, decisions.upgrade
     pulls = new_version.pulls(state.answered[upgrade.api_host], upgrade.path, upgrade.rounds, upgrade.kubelets)
     if decisions.network:
         for host in upgrade.network_hosts:
