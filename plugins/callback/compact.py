@@ -89,7 +89,7 @@ class CallbackModule(Default):
             self._unstarted = None
             if not run_notes.current():  # the user's playbook goes on after an operation, and may ask for an approval
                 self._display_lines(_take_last_lines())
-        if self._display.verbosity or self.get_option("display_skipped_hosts"):
+        if self.get_option("display_skipped_hosts"):
             self._announce_play()
         super().v2_playbook_on_task_start(task, is_conditional)
 
@@ -112,6 +112,7 @@ class CallbackModule(Default):
         for host in included_file._hosts:
             self._watch.end(host.get_name())
         if self._display.verbosity:
+            self._announce_play()
             super().v2_playbook_on_include(included_file)
 
     def v2_on_file_diff(self, result: Any) -> None:
@@ -164,6 +165,7 @@ class CallbackModule(Default):
     def v2_runner_on_unreachable(self, result: Any) -> None:
         self._ended(result)
         if self._display.verbosity:
+            self._announce_play()
             super().v2_runner_on_unreachable(result)
         elif "results" not in _values(result):  # those of a loop have their own lines
             self._display_unreachable(result)
