@@ -71,9 +71,9 @@ CODES = {
         "Correct the name, or define it. The playbooks gather no facts, so write the value instead of a fact.",
     ),
     "UnknownVariable": Code(
-        "A variable that begins with `cluster_`, or a field in its value, does not exist. It is a warning if another "
-        "name looks like a variable of the collection or of kubespray, or if you waive or ignore a misspelt code. A "
-        "name like that of a [safeguard](reference/runs.md#safeguards) stops the run.",
+        "A variable that begins with `cluster_`, or a field in its value, does not exist or was removed. It is a "
+        "warning if another name looks like a variable of the collection or of kubespray, or if you waive or ignore "
+        "a misspelt code. A name like that of a [safeguard](reference/runs.md#safeguards) stops the run.",
         "Correct its name. If it is your own variable, name it without `cluster_`.",
     ),
     "UnsupportedSetting": Code(
