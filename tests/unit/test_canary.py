@@ -204,7 +204,7 @@ def test_collects_from_the_new_part_of_etcds_log(canary: Canary, disk: Path) -> 
 
 def test_reports_an_upload_without_a_known_certificate_key(canary: Canary, disk: Path) -> None:
     sealed = bytes(12) + AESGCM(bytes.fromhex(CERTIFICATE_KEY)).encrypt(bytes(12), stored(KEYS["RSA"]), None)
-    (disk / "etcd/member/wal/0-0.wal").write_bytes(b"x" + protobuf(**{"ca.crt": b"no", "ca.key": sealed}) + bytes(99))
+    (disk / "etcd/member/wal/0-0.wal").write_bytes(b"x" + protobuf(**{"ca.key": sealed, "sa.pub": b"no"}) + bytes(99))
     canary.harvest.collect()
     assert canary.harvest.undecrypted_uploads == 1
     canary.harvest.collect_from_configuration("kubeadm", f'{{"certificateKey": "{CERTIFICATE_KEY}"}}'.encode())
@@ -215,7 +215,7 @@ def test_reports_an_upload_without_a_known_certificate_key(canary: Canary, disk:
 
 def test_ignores_uploads_before_the_recording(canary: Canary, disk: Path) -> None:
     sealed = bytes(12) + AESGCM(bytes.fromhex(CERTIFICATE_KEY)).encrypt(bytes(12), stored(KEYS["RSA"]), None)
-    (disk / "etcd/member/wal/0-0.wal").write_bytes(b"x" + protobuf(**{"ca.crt": b"no", "ca.key": sealed}) + bytes(99))
+    (disk / "etcd/member/wal/0-0.wal").write_bytes(b"x" + protobuf(**{"ca.key": sealed, "sa.pub": b"no"}) + bytes(99))
     canary.harvest.begin()
     canary.harvest.collect()  # which reads the end of the log again
     assert canary.harvest.undecrypted_uploads == 0
