@@ -52,7 +52,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import clie
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_obstacles
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import verdict
 
-PATIENCE_SECONDS, PAUSE_SECONDS = 30, 1.0
+PATIENCE_SECONDS = 30
+PAUSE_SECONDS = 1.0
 
 
 def obstacles(leaving: list[str], joining: list[str]) -> list[Problem]:
