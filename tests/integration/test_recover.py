@@ -135,13 +135,15 @@ def test_repair_that_encrypts_its_copies_succeeds(copy):
     assert "It is encrypted" in succeed(copy.run(**WITH_PUBLIC_KEY)).output
 
 
-@pytest.mark.parametrize("action", ["cluster_snapshot", "etcd_former_data"])
-def test_repair_that_cannot_encrypt_a_copy_finishes_and_then_fails(copy, action):
+@pytest.mark.parametrize(
+    ("action", "subject"), [("cluster_snapshot", "/var/backups/kubeadm.ha/"), ("etcd_former_data", "encryption ")]
+)
+def test_repair_that_cannot_encrypt_a_copy_finishes_and_then_fails(copy, action, subject):
     run = needs_attention(copy.run(fake_fails=action, **WITH_PUBLIC_KEY))
     assert any("Print a summary" in line["task"] for line in run.tasks)
     assert run.result["status"] == "incomplete"
     (error,) = run.result["errors"]
-    assert (error["host"], error["subject"].split()[0]) == ("cp1", "encryption")
+    assert (error["host"], error["subject"][: len(subject)]) == ("cp1", subject)
 
 
 def test_repair_deletes_what_earlier_runs_have_decrypted_and_a_diagnosis_does_not(copy: Copy) -> None:

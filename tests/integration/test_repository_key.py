@@ -103,7 +103,7 @@ class Host:
     def want(self, version: str, *, check_mode: bool = False, key: str = "") -> list[str]:
         """Run the module for this version. Return its actions."""
         params = {"name": "kubernetes", "url": self.url, "key": key or f"{self.url}Release.key", "downgrade": False}
-        params |= {"packages": {"kubeadm": f"{version}-*"}, "timeout_seconds": 5}
+        params |= {"packages": {"kubeadm": f"{version}-*"}, "timeout_seconds": 5, "download_to": None}
         self.warnings: list[str] = []
         module = mock.Mock(
             params=params, check_mode=check_mode, run_command=self.run_command, warn=self.warnings.append
