@@ -66,7 +66,7 @@ def shell(command: str, folder: Path, **more: str) -> subprocess.CompletedProces
 
 def gitlab(name: str, given: dict[str, str]) -> tuple[list[str], dict[str, str]]:
     """Return the commands of a job and its variables."""
-    text = (EXAMPLES / "gitlab.yml").read_text()
+    text = (EXAMPLES / "gitlab.yml.example").read_text()
     _inputs, jobs = yaml.safe_load_all(re.sub(r"\$\[\[ (\S+) ]]", lambda found: json.dumps(given[found[1]]), text))
     secrets = {key.removeprefix("secrets."): value for key, value in given.items() if key.startswith("secrets.")}
     own = jobs[name].get("variables") or {"CLUSTER": given["matrix.cluster"]}
