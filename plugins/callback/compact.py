@@ -46,6 +46,7 @@ from ansible.plugins.callback.default import CallbackModule as Default
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import grouped
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import ending, failure_callback, output, run_notes
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.failure_callback import part
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.progress_lines import Watch
 
 FRAME = "kubeadm.ha.internal.operation"
@@ -116,13 +117,13 @@ class CallbackModule(Default):
             super().v2_playbook_on_include(included_file)
 
     def v2_on_file_diff(self, result: Any) -> None:
-        if _values(result).get("changed"):
+        if part(result, "result").get("changed"):
             self._announce_play()
         super().v2_on_file_diff(result)
 
     def v2_runner_on_ok(self, result: Any) -> None:
         self._ended(result)
-        task, values = _task(result), _values(result)
+        task, values = part(result, "task"), part(result, "result")
         if self._display.verbosity or values.get("changed") or values.get("warnings"):
             self._announce_play()
             super().v2_runner_on_ok(result)
@@ -132,13 +133,13 @@ class CallbackModule(Default):
             show("\n".join(str(line) for line in lines))
 
     def v2_runner_item_on_ok(self, result: Any) -> None:
-        if self._display.verbosity or _values(result).get("changed"):
+        if self._display.verbosity or part(result, "result").get("changed"):
             self._announce_play()
             super().v2_runner_item_on_ok(result)
 
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
         self._ended(result)
-        task, values = _task(result), _values(result)
+        task, values = part(result, "task"), part(result, "result")
         if not self._display.verbosity and task.action == FRAME and "results" in values:
             return  # its items have their own lines
         # Ansible prints the message of a failed task twice, once of them with its place in the code.
@@ -154,10 +155,10 @@ class CallbackModule(Default):
             self._display_held_failures()
 
     def v2_runner_item_on_failed(self, result: Any) -> None:
-        if not self._display.verbosity and _values(result).get("unreachable"):
+        if not self._display.verbosity and part(result, "result").get("unreachable"):
             self._display_unreachable(result)
-        elif not self._display.verbosity and _task(result).action == FRAME:
-            self._held_failures.append(_values(result).get("msg", ""))
+        elif not self._display.verbosity and part(result, "task").action == FRAME:
+            self._held_failures.append(part(result, "result").get("msg", ""))
         else:
             self._announce_play()
             super().v2_runner_item_on_failed(result)
@@ -167,7 +168,7 @@ class CallbackModule(Default):
         if self._display.verbosity:
             self._announce_play()
             super().v2_runner_on_unreachable(result)
-        elif "results" not in _values(result):  # those of a loop have their own lines
+        elif "results" not in part(result, "result"):  # those of a loop have their own lines
             self._display_unreachable(result)
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
@@ -212,7 +213,7 @@ class CallbackModule(Default):
         self._watch.end((result.host if hasattr(result, "host") else result._host).get_name())
 
     def _display_unreachable(self, result: Any) -> None:
-        reason = " ".join(str(_values(result).get("msg", "no answer")).split())
+        reason = " ".join(str(part(result, "result").get("msg", "no answer")).split())
         self._display.display(f"unreachable: [{self.host_label(result)}]: {reason}", color=C.COLOR_UNREACHABLE)
 
 
@@ -241,13 +242,3 @@ def durations(starts: list[tuple[str, float]], end: float) -> dict[str, float]:
     for (name, start), (_next, stop) in zip(starts, [*starts[1:], ("", end)]):
         found[name] = found.get(name, 0) + stop - start
     return found | {"in all": end - starts[0][1]}
-
-
-def _task(result: Any) -> Any:
-    """The task of a result; ansible-core 2.19 renamed the attribute."""
-    return result.task if hasattr(result, "task") else result._task
-
-
-def _values(result: Any) -> dict[str, Any]:
-    """What the task returned; ansible-core 2.19 renamed the attribute."""
-    return result.result if hasattr(result, "result") else result._result

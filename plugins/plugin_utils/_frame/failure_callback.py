@@ -60,19 +60,19 @@ class FailureCallback(CallbackBase):
         self._plays += 1
 
     def v2_runner_on_ok(self, result: Any) -> None:
-        self._failed_items.pop(_part(result, "host").get_name(), None)
-        for warning in _part(result, "result").get("warnings", ()):
+        self._failed_items.pop(part(result, "host").get_name(), None)
+        for warning in part(result, "result").get("warnings", ()):
             output.note_warning(str(warning))
 
     def v2_runner_item_on_failed(self, result: Any) -> None:
-        item = {**_part(result, "result"), "failed": True, "delegated_to": _target(result)}
-        self._failed_items.setdefault(_part(result, "host").get_name(), []).append(item)
+        item = {**part(result, "result"), "failed": True, "delegated_to": _target(result)}
+        self._failed_items.setdefault(part(result, "host").get_name(), []).append(item)
 
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
         self._collect(result, "ignored" if ignore_errors else "failed")
 
     def v2_runner_on_unreachable(self, result: Any) -> None:
-        self._collect(result, "ignored" if _part(result, "task").ignore_unreachable else "unreachable")
+        self._collect(result, "ignored" if part(result, "task").ignore_unreachable else "unreachable")
 
     def v2_playbook_on_stats(self, stats: Any) -> None:
         atexit.unregister(self._publish_abort)
@@ -100,7 +100,7 @@ class FailureCallback(CallbackBase):
         notes = run_notes.current()
         task = self._failed_task(result)
         # A playbook of the user can have other plays before and after one of ours.
-        is_ours = "operation" in notes or _part(result, "task").action == _FRAME
+        is_ours = "operation" in notes or part(result, "task").action == _FRAME
         noted = [Problem(**fields) for fields in notes.get("errors", ())]
         refusals = [problem for problem in noted if problem not in self._known_errors]
         if kind == "ignored":  # an earlier task can have noted errors with which the run will end
@@ -116,7 +116,7 @@ class FailureCallback(CallbackBase):
             run_notes.add(errors=[asdict(problem) for problem in errors])
 
     def _failed_task(self, result: Any) -> FailedTask:
-        host, task, values = _part(result, "host").get_name(), _part(result, "task"), dict(_part(result, "result"))
+        host, task, values = part(result, "host").get_name(), part(result, "task"), dict(part(result, "result"))
         if items := self._failed_items.pop(host, None):  # only these know the hosts to which they were delegated
             values["results"] = items
         return FailedTask(host, _target(result), task.get_name(), values, only_reports=task.action in _FAIL)
@@ -142,14 +142,14 @@ def _publish(errors: Sequence[Problem]) -> Mapping[str, Any]:
     return dict(operation_result.publish()["ansible_stats"]["data"])
 
 
-def _part(result: Any, name: str) -> Any:
+def part(result: Any, name: str) -> Any:
     """Return the host, the task or the returned values. Before ansible-core 2.19, they have an underscore."""
     return getattr(result, name if hasattr(result, name) else f"_{name}")
 
 
 def _target(result: Any) -> str:
     """Return the host on which a task has worked."""
-    delegate = str(_part(result, "task").delegate_to or "")
+    delegate = str(part(result, "task").delegate_to or "")
     is_known = delegate and "{{" not in delegate
-    target = delegate if is_known else _part(result, "host").get_name()
+    target = delegate if is_known else part(result, "host").get_name()
     return "controller" if target == "localhost" else target
