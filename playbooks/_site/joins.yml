@@ -54,6 +54,13 @@
       run_once: true
       no_log: true # it returns the credentials
       register: cluster_join_credentials
+      ignore_errors: true # the next task fails
+
+    - name: Fail with the cause, which no_log has hidden
+      ansible.builtin.fail:
+        msg: "{{ cluster_join_credentials.msg }}"
+      run_once: true
+      when: cluster_join_credentials is failed
 
 # A repair or a restore brings back each host that can join.
 - name: Rehearse the joins on all hosts at once

@@ -5,6 +5,13 @@
   run_once: true
   no_log: true # it returns the token
   register: certificates_credentials
+  ignore_errors: true # the next task fails
+
+- name: Fail with the cause, which no_log has hidden
+  ansible.builtin.fail:
+    msg: "{{ certificates_credentials.msg }}"
+  run_once: true
+  when: certificates_credentials is failed
 
 - name: Renew the kubelet's certificates, and delete the token in any case
   block:
