@@ -1,12 +1,15 @@
 ---
 minor_changes:
   - reboot.yml - the plan refuses a host whose boot would lose a mount of a data folder, an address, a needed service or a kernel module.
-  - site.yml - the plan refuses a join beside an etcd learner of another machine, and one that an admission policy or a webhook denies.
+  - site.yml - the plan refuses a join beside an etcd learner of another machine, and one that an admission policy, a quota or a webhook denies.
   - kubeadm_reset - refuses before its first change if it cannot delete a file. The plans of reset.yml and remove_node.yml check this, too.
 breaking_changes:
   - >-
     remove_node.yml, recover.yml - the plan refuses to delete a Node object that has a finalizer, or whose deletion the API server denies.
     If the controller of the finalizer runs, add ``NodeDeletion`` to ``cluster_kubeadm_ignore_preflight_errors``.
+  - >-
+    site.yml - the plan refuses a join for which a binding of kubeadm is missing. If you approve the certificates of new nodes yourself,
+    add ``MissingPermissions`` to ``cluster_kubeadm_ignore_preflight_errors``.
 bugfixes:
   - reboot.yml - with ``reboot_update``, ``--check`` finds the same updates as the run. It used old lists of packages.
   - reboot.yml - the plan lists the hosts in the order of the run, and a host that stays off ends the run with advice.

@@ -89,6 +89,19 @@ def test_policy_stops_a_join(tmp_path):
     assert_refused(run, "[NodeRegistration]", "node w3", "ask the platform team")
 
 
+def test_quota_and_missing_binding_stop_a_join(tmp_path):
+    quotas = "/api/v1/namespaces/kube-system/resourcequotas"
+    bindings, approval = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", "kubeadm:node-autoapprove-bootstrap"
+    binding = api().get(f"{bindings}/{approval}")
+    api().delete(f"{bindings}/{approval}")
+    api().create(quotas, {"metadata": {"name": "no-secrets"}, "spec": {"hard": {"secrets": "0"}}})
+    eventually(lambda: api().get(f"{quotas}/no-secrets")["status"].get("used"), "the quota is in force")
+    run = playbook("--limit", "w3", inventory=extended(tmp_path, workers=["w3"]))
+    api().delete(f"{quotas}/no-secrets")
+    api().create(bindings, {**binding, "metadata": {"name": approval}})
+    assert_refused(run, "[NodeRegistration]", "no-secrets", "[MissingPermissions]", approval)
+
+
 def test_learner_of_a_lost_machine_stops_a_join_until_recover_removes_it(tmp_path):
     host("cp1").check_output(f"{ETCDCTL} member add gone --learner --peer-urls={GONE}")
     join = playbook(inventory=extended(tmp_path, control_plane=["w3"]))

@@ -8,8 +8,7 @@
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   register: __reboot_info
   ignore_unreachable: true # the plan names every host that does not answer
-  # The plan also reports failed checks.
-  ignore_errors: true # noqa: ignore-errors
+  ignore_errors: true # noqa: ignore-errors - and every failed check
 
 - name: Compare what these hosts have now with what their boot will bring back
   kubeadm.ha.internal.next_boot:
@@ -18,8 +17,7 @@
       ansible_host | default(inventory_hostname)] | select }}
   register: __reboot_next_boot
   ignore_unreachable: true # the plan names every host that does not answer
-  # The plan also reports failed checks.
-  ignore_errors: true # noqa: ignore-errors
+  ignore_errors: true # noqa: ignore-errors - and every failed check
   when:
     - __cluster_plan_observation.address is defined and __reboot_info.reasons is defined
     - reboot_force | default(false) | bool or __reboot_info.reasons is truthy or __reboot_info.updates is truthy

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from .._common.problems import CLUSTER, Problem
 from .._kubernetes.client import KubeApi
 
 SEE = "See docs/operations/health.md."
@@ -32,6 +33,12 @@ class Need:
         if self.subject.startswith(_ACCOUNT):
             return ("system:serviceaccounts", "system:serviceaccounts:kube-system", "system:authenticated")
         return ("system:unauthenticated",) if self.subject == "system:anonymous" else (self.subject,)
+
+    @property
+    def problem(self) -> Problem:
+        command = f"kubeadm init phase {self.phase.replace('/', ' ')} --config FILE"
+        action = f"{self.effect} Restore {self.binding} and its role, or run `{command}`. {SEE}"
+        return Problem(CLUSTER, self.subject, f"no permission to {self.what}", "one", action, "MissingPermissions")
 
 
 def _addon(name: str, binding: str) -> Need:
@@ -58,6 +65,14 @@ NEEDS = {
         "bootstrap-token",
         _REQUESTS,
     ),
+    "approval": Need(
+        _JOINING,
+        "get a certificate approved",
+        "A joining host waits until someone approves its request.",
+        "the ClusterRoleBinding kubeadm:node-autoapprove-bootstrap",
+        "bootstrap-token",
+        {**_REQUESTS, "subresource": "nodeclient"},
+    ),
     "discovery": Need(
         "system:anonymous",
         "read cluster-info",
@@ -83,6 +98,7 @@ NEEDS = {
         {"verb": "get", "resource": "configmaps", "namespace": "kube-system", "name": "kubelet-config"},
     ),
 }
+OF_JOINS = ("join", "approval", "discovery", "configuration", "kubelet")
 
 
 def forbidden(api: KubeApi) -> Iterator[str]:

@@ -5,18 +5,21 @@
 
 from __future__ import annotations
 
+import datetime
 from collections.abc import Iterator
 
 from .._common import constants
 from .._common.https_json import Document, RequestFailed
 from .._common.problems import CLUSTER, Problem
+from . import join_tokens
 from .client import KubeApi
 
 _NODES = "/api/v1/nodes"
 _DELETION, _REGISTRATION = "NodeDeletion", "NodeRegistration"
 _OF_KUBERNETES = ("foregroundDeletion", "orphan")
 _LONGEST_WEBHOOK_SECONDS = 35
-_CORRECT_ADMISSION = "Change the admission policy or the webhook that the answer names, or start the webhook's pods."
+_DENIERS = ("webhook", "ValidatingAdmissionPolicy", "exceeded quota")
+_CORRECT_ADMISSION = "Change the policy, the quota or the webhook that the answer names, or start the webhook's pods."
 
 
 def of_deletion(api: KubeApi, name: str) -> Iterator[Problem]:
@@ -51,6 +54,18 @@ def of_registration(api: KubeApi, name: str) -> Iterator[Problem]:
         yield Problem(CLUSTER, f"node {name}", found, "a node that can register", _CORRECT_ADMISSION, _REGISTRATION)
 
 
+def of_token(api: KubeApi) -> Iterator[Problem]:
+    """Yield what keeps a run from creating the token with which hosts join.
+
+    Raises:
+        RequestFailed: the API server does not answer.
+    """
+    expired = join_tokens.token_secret(join_tokens.new_token(), datetime.datetime.now(datetime.timezone.utc), "")
+    if denial := _denial(api, "POST", join_tokens.SECRETS, expired):
+        found = f'that the API server denies its Secret in kube-system ("{denial}")'
+        yield Problem(CLUSTER, "bootstrap token", found, "a token for the join", _CORRECT_ADMISSION, _REGISTRATION)
+
+
 def finalizers(node: Document) -> Iterator[Problem]:
     """Yield a problem if other programs have to agree to the deletion. Nothing shows whether they still run."""
     name = node["metadata"]["name"]
@@ -62,11 +77,11 @@ def finalizers(node: Document) -> Iterator[Problem]:
 
 
 def _denial(api: KubeApi, method: str, path: str, body: Document | None = None) -> str:
-    """Return the answer of a policy or a webhook that rejects this request. They choose its status themselves."""
+    """Return the answer of a policy, a quota or a webhook that rejects this request, whatever its status is."""
     try:
         api.request(method, f"{path}?dryRun=All", body, timeout=_LONGEST_WEBHOOK_SECONDS)
     except RequestFailed as error:
-        if "webhook" in error.reason or "ValidatingAdmissionPolicy" in error.reason:
+        if any(denier in error.reason for denier in _DENIERS):
             return error.reason
         if error.status in (0, 429) or error.status >= 500:
             raise

@@ -19,4 +19,4 @@ def obstacles(
 ) -> tuple[list[Problem], list[Problem]]:
     """Return the errors, and those that the user ignores."""
     problems = [*writes.obstacles(planned), *subordinate_ids.problems(kubelet, run)]
-    return verdict.sort_out((verdict.record(verdict.FAIL, problem) for problem in problems), ignored)
+    return verdict.unless_ignored(problems, ignored)

@@ -42,3 +42,8 @@ def sort_out(records: Iterable[Mapping[str, str]], ignored: Collection[str]) -> 
         elif finding["status"] == FAIL or not is_ignored:
             warnings.append(problem)
     return errors, warnings
+
+
+def unless_ignored(errors: Iterable[Problem], ignored: Collection[str]) -> tuple[list[Problem], list[Problem]]:
+    """Return the errors that stay, and those that the user ignores."""
+    return sort_out((record(FAIL, problem) for problem in errors), ignored)

@@ -11,7 +11,8 @@ short_description: Fail if nodes cannot be deleted, or cannot register
 version_added: 2.0.0
 description:
   - Internal. It can change in any release.
-  - Looks for finalizers, and asks the API server of this control plane in dry runs.
+  - Looks for finalizers and for the permissions of joining hosts.
+  - Asks the API server of this control plane in dry runs.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 extends_documentation_fragment:
@@ -48,6 +49,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import permissions
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_obstacles
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import verdict
@@ -58,10 +60,13 @@ PAUSE_SECONDS = 1.0
 
 def obstacles(leaving: list[str], joining: list[str]) -> list[Problem]:
     api = kube_api.local_admin()
-    return [
-        *(problem for name in leaving for problem in node_obstacles.of_deletion(api, name)),
-        *(problem for name in joining for problem in node_obstacles.of_registration(api, name)),
-    ]
+    problems = [problem for name in leaving for problem in node_obstacles.of_deletion(api, name)]
+    problems += [problem for name in joining for problem in node_obstacles.of_registration(api, name)]
+    if joining:
+        problems += node_obstacles.of_token(api)
+        missing = [key for key in permissions.forbidden(api) if key in permissions.OF_JOINS]
+        problems += [permissions.NEEDS[key].problem for key in missing]
+    return problems
 
 
 def main() -> None:
@@ -81,8 +86,7 @@ def main() -> None:
             done=lambda _problems: True,
             repeats=lambda error: error.status in (0, 429) or error.status >= 500,
         )
-        findings = [verdict.record(verdict.FAIL, problem) for problem in problems]
-        errors, warnings = verdict.sort_out(findings, module.params["ignored"])
+        errors, warnings = verdict.unless_ignored(problems, module.params["ignored"])
         refuse(errors)
     for warning in warnings:
         module.warn(str(warning))

@@ -62,8 +62,7 @@ def main() -> None:
     )
     with reported(module):
         problems = writes.obstacles(writes.Writes(**module.params["writes"]))
-    findings = [verdict.record(verdict.FAIL, problem) for problem in problems]
-    errors, warnings = verdict.sort_out(findings, module.params["ignored"])
+    errors, warnings = verdict.unless_ignored(problems, module.params["ignored"])
     for warning in warnings:
         module.warn(str(warning))
     module.exit_json(changed=False, obstacles=[asdict(error) for error in errors])

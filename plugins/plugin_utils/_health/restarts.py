@@ -146,12 +146,7 @@ def _differs(written: Any, effective: Any) -> bool:
 def permissions(state: State) -> Iterator[Finding]:
     for need in (subjects.NEEDS[name] for name in state.cluster.forbidden):
         if not state.wanted.skips(need.phase):
-            command = f"kubeadm init phase {need.phase.replace('/', ' ')} --config FILE"
-            action = f"{need.effect} Restore {need.binding} and its role, or run `{command}`. {subjects.SEE}"
-            problem = Problem(
-                CLUSTER, need.subject, f"no permission to {need.what}", "one", action, "MissingPermissions"
-            )
-            yield Finding(FAIL if need.phase.startswith("addon") else WARN, problem)
+            yield Finding(FAIL if need.phase.startswith("addon") else WARN, need.problem)
 
 
 HOST_CHECKS = (missing_files, keys, configurations, services)

@@ -121,8 +121,8 @@ CODES = {
     ),
     "NodeNotReady": Code("A node is not Ready, or not registered.", "See the kubelet's journal on that host."),
     "NodeRegistration": Code(
-        "An admission policy or a webhook denies the creation of a joining node.",
-        "Change the policy or the webhook, or start the webhook's pods.",
+        "An admission policy, a quota or a webhook denies the creation of a joining node, or of its token.",
+        "Change the policy, the quota or the webhook, or start the webhook's pods.",
     ),
     "NoLeader": Code(
         "No controller manager or no scheduler renews its lease. So nothing would replace the pods of a drained node.",
