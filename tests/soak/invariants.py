@@ -11,6 +11,7 @@ from runs import Attempt, Command
 from support import WARNINGS_OF_THE_MACHINE, eventually, wait_until_ready
 
 MOST_COMMANDS = 3
+LATER_CA_STAGES = 2
 
 
 def is_ready(item):
@@ -61,7 +62,7 @@ def complaints(report):
 
 def follow_advice(cluster, last, run):
     """Do what the results advise until the cluster is healthy. ``run`` runs a command. Reports do not count."""
-    followed = []
+    followed, stages = [], []
     while True:
         if not (last and last.advice and last.status != "done" and last.advice.book != "health"):
             wait_for_calm(cluster, 30)
@@ -69,11 +70,13 @@ def follow_advice(cluster, last, run):
             if not complaints(last):
                 return
             assert last.advice and last.advice.book != "health", f"a dead end after {followed}: {last}"
-        elif followed:
+        elif followed or stages:
             assert last.advice != last.command, f"the advised command only advises another try: {last}"
-        assert len(followed) < MOST_COMMANDS, f"not healthy after {followed}: {last}"
+        # An earlier step can have left stages of a new CA. They are no consequence of this fault.
+        is_stage = "certificates_rotate_ca" in last.advice.variables and len(stages) < LATER_CA_STAGES
+        assert is_stage or len(followed) < MOST_COMMANDS, f"not healthy after {followed} and {stages}: {last}"
         last = run(last.advice)
-        followed.append(last.log.parent.name)
+        (stages if is_stage else followed).append(last.log.parent.name)
 
 
 def expect_working(cluster, writer):
