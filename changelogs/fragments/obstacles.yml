@@ -18,3 +18,4 @@ bugfixes:
   - health.yml - names an etcd learner that does not answer with its address, and with the code ``EtcdLearner``.
   - recover.yml - the diagnosis does not advise site.yml, which the repair runs itself.
   - remove_node.yml - the summary does not take a running node outside the inventory for one that is away.
+  - recover.yml - the advised command for an interrupted restore has the path of the private key. Without it, that command was refused.

@@ -144,12 +144,14 @@ def confirmation(cluster_id: str, member: Observation) -> str:
 
 
 def continuation(record: Record) -> dict[str, str]:
-    """Return the variables that continue an interrupted restore, without the key of an encrypted snapshot."""
+    """Return the variables that continue an interrupted restore."""
     variables = {"recover_apply": "true"}
     if cluster_id := min(record["clusters"], default=""):
         variables["recover_confirm"] = cluster_id
     if record["source"]:
         variables["recover_snapshot"] = record["source"]
+    if record.get("key_file"):
+        variables["recover_private_key"] = record["key_file"]
     return variables
 
 

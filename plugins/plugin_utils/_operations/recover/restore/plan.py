@@ -252,6 +252,7 @@ def _new_record(restore: Restore, request: Request, interrupted: split_brain.Rec
         "clusters": sorted(restore.keys.clusters),
         "replaces": sorted(former_etcd_ids - {""}),
         "source": restore.source.origin or restore.source.path,
+        "key_file": restore.source.key_file,
         "digest": restore.source.digest,
         "confirmation": request.confirmation,
         "first": restore.first,

@@ -45,7 +45,9 @@ def read(
         cluster_id = ids[0] if ids else options["confirm"].partition("-")[0]
         private_key = os.path.expanduser(str(source_options["private_key"]))
         source = _on_controller(path, private_key, passphrase, cluster_id)
-        sources = {ON_CONTROLLER: replace(source, origin=source_options.get("origin", ""))}
+        origin = source_options.get("origin", "")
+        key_file = "" if origin else os.path.abspath(private_key)  # the key of a local backup is this run's own
+        sources = {ON_CONTROLLER: replace(source, origin=origin, key_file=key_file)}
     silent = [host for host, observation in all_hosts.items() if not observation]
     absent = [*task_vars["groups"].get("cluster_dead", ()), *silent]
     return AvailableSources(

@@ -22,6 +22,7 @@ class Source:
     Attributes:
         path: of the snapshot; empty for the data of a member.
         origin: the path of the local backup of which this is a temporary copy. Later runs know it by that path.
+        key_file: the path of the user's private key on the controller, if the snapshot needs one.
         host: the one that has it; empty for the controller.
         taken_at: in seconds since the epoch.
         digest: etcd's checksum of a snapshot.
@@ -46,6 +47,7 @@ class Source:
 
     path: str = ""
     origin: str = ""
+    key_file: str = ""
     host: str = ""
     taken_at: float = 0.0
     digest: str = ""

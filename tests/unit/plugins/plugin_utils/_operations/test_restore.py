@@ -258,6 +258,14 @@ def interrupted(world, *, unfinished):
     world.etcd("cp1", cluster_id="2")
 
 
+def test_command_that_continues_a_restore_has_the_key_of_its_snapshot(world):
+    world.saved(key_file="/home/ada/key.txt")
+    record = world.restore(f"{ID}-1").record
+    assert split_brain.continuation(record)["recover_private_key"] == "/home/ada/key.txt"
+    del record["key_file"]  # as in the records of 1.x
+    assert "recover_private_key" not in split_brain.continuation(record)
+
+
 def test_interrupted_restore_keeps_its_data_and_stops_other_playbooks(world):
     interrupted(world, unfinished=True)
     assert world.restore(f"{ID}-1").record["etcd"] == "2"
