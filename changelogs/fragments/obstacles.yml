@@ -19,3 +19,4 @@ bugfixes:
   - recover.yml - the diagnosis does not advise site.yml, which the repair runs itself.
   - remove_node.yml - the summary does not take a running node outside the inventory for one that is away.
   - recover.yml - the advised command for an interrupted restore has the path of the private key. Without it, that command was refused.
+  - reboot.yml, upgrade.yml - a run that only uncordons the node of an interrupted one also spreads cluster DNS again.

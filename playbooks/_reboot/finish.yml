@@ -12,7 +12,7 @@
     - name: Spread cluster DNS over several nodes
       kubeadm.ha.cluster_dns:
         nodes: "{{ reboot_made.nodes }}"
-        after_drains: "{{ reboot_made.hosts is truthy }}"
+        after_drains: "{{ reboot_made.hosts is truthy or reboot_made.cordoned is truthy }}"
       delegate_to: "{{ reboot_made.api_host }}"
 
     - name: Print a summary

@@ -8,7 +8,7 @@
         - name: Spread cluster DNS over several nodes
           kubeadm.ha.cluster_dns:
             nodes: "{{ upgrade_made.nodes }}"
-            after_drains: "{{ upgrade_made.kubelets is truthy }}"
+            after_drains: "{{ upgrade_made.kubelets is truthy or upgrade_made.cordoned is truthy }}"
           delegate_to: "{{ upgrade_made.api_host }}"
 
         - name: Wait until everything is healthy that was healthy before
