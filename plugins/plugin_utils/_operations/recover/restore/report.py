@@ -24,7 +24,7 @@ DECRYPTED = f"{constants.SNAPSHOTS}/recover.db"
 
 
 def lines(restore: Restore, now: float) -> list[str]:
-    """Return the printed plan: the source, the differences, and the steps unless there are errors."""
+    """Return the printed plan: the source, and the differences."""
     source = restore.source
     taken_at = time.strftime("%Y-%m-%d %H:%M", time.gmtime(source.taken_at))
     moment = f"{taken_at} UTC, {_age(now - source.taken_at)} ago"
@@ -38,9 +38,6 @@ def lines(restore: Restore, now: float) -> list[str]:
         differences = list(_differences(restore)) or ["none"]
         printed.append(f"  Differences between {source.title} and the restored cluster")
         printed += [f"    {line}" for line in differences]
-    if not restore.refusals:
-        printed.append("  Steps")
-        printed += [f"    {number}. {step}" for number, step in enumerate(_descriptions(restore), start=1)]
     return printed
 
 
@@ -69,7 +66,7 @@ def _differences(restore: Restore) -> Iterator[str]:
 
 
 def _descriptions(restore: Restore) -> list[str]:
-    return [step.description for step in steps.of(restore) if step.changes]
+    return [f"{listed(step.hosts)}: {step.description}" for step in steps.of(restore) if step.changes]
 
 
 def of_host(wanted: Wanted, host: str, observation: Observation) -> dict[str, Any]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, by_value, listed
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, by_value
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 
 from ...._frame.plan import Step
@@ -51,7 +51,7 @@ def hosts_with_calico(all_hosts: Mapping[str, Observation | None]) -> frozenset[
 
 def _step(description: str, hosts: Collection[str], group: str = "") -> Step:
     """A person approves a restore for the whole cluster, and not host by host."""
-    return Step(description, sorted(hosts), group, subject=CLUSTER, rebuilds=True)
+    return Step(description, sorted(hosts), group, rebuilds=True, covered_by=CLUSTER)
 
 
 def _preparation(restore: Restore) -> list[Step]:
@@ -65,11 +65,11 @@ def _preparation(restore: Restore) -> list[Step]:
         worker for worker in rejoining_workers if plan.has_other_version(wanted, restore.observations[worker])
     ]
     is_data_restored = "etcd" in restore.record  # by the interrupted run that this one continues
-    restore_data = f"restore the data on {data_host}, and check that etcd starts with it"
+    restore_data = "restore the data, and check that etcd starts with it"
     return [
         _step("", restore.observations, "restore_hosts"),
         _step("", with_other_binaries, "restore_other_version"),
-        _step(f"prepare {listed(prepared)} for Kubernetes {wanted.version}", prepared),
+        _step(f"prepare the host for Kubernetes {wanted.version}", prepared),
         *(_step("", hosts, group) for group, hosts in early.items()),
         _step("", [host for host, paths in restore.keys.receives.items() if paths], "restore_receives"),
         _step("" if is_data_restored else restore_data, [data_host], "restore_data"),
@@ -81,14 +81,16 @@ def _replacement_of_data(restore: Restore) -> list[Step]:
     with_files = [host for host in restore.cleared if restore.observations[host].files]
     steps = []
     if backup_host:
-        description = f"stop the API servers, and save the present state on {backup_host}"
-        steps += [_step(description, wanted.control_plane, "restore_stops"), _step("", [backup_host], "restore_saves")]
+        steps += [
+            _step("stop the API server", wanted.control_plane, "restore_stops"),
+            _step("save the present state", [backup_host], "restore_saves"),
+        ]
     steps += [
-        _step(f"move kubeadm's files and etcd's data aside on {listed(with_files)}", with_files),
+        _step("move kubeadm's files and etcd's data aside", with_files),
         _step("", restore.cleared, "restore_cleared"),
     ]
     for reason, hosts in by_value(restore.losing_pods).items():
-        steps.append(_step(f"remove the containers on {listed(hosts)}, because {reason}", hosts))
+        steps.append(_step(f"remove the containers, because {reason}", hosts))
     return steps
 
 
@@ -97,10 +99,10 @@ def _build(restore: Restore) -> list[Step]:
     joining = sorted(restore.nodes.keys() - restore.staying - {restore.first})
     keeping_pods = restore.nodes.keys() - restore.losing_pods.keys()
     return [
-        _step(f"start etcd on {listed(etcd_hosts)}", etcd_hosts),
-        _step(f"build the first control plane on {restore.first}", [restore.first], "restore_first"),
-        _step(f"restart the kubelet on {listed(staying)}; the applications keep running", staying, "restore_staying"),
-        _step(f"join {listed(joining)}", joining),
+        _step("start etcd", etcd_hosts),
+        _step("build the first control plane", [restore.first], "restore_first"),
+        _step("restart the kubelet; the applications keep running", staying, "restore_staying"),
+        _step("join the cluster", joining),
         _step("apply the rest of the inventory, such as labels and charts, and verify the cluster", [CLUSTER]),
         _step(
             "restart each pod that has got another address from Calico since the snapshot",

@@ -258,6 +258,12 @@ def interrupted(world, *, unfinished):
     world.etcd("cp1", cluster_id="2")
 
 
+def test_steps_name_their_hosts_and_one_approval_covers_them(world):
+    changes = [change for step in steps.of(world.restore(f"{ID}-1")) for change in step.changes]
+    assert {change.subject for change in changes} >= {*PLANES, "w1"}
+    assert {(change.approved_subject, change.rebuilds) for change in changes} == {("cluster", True)}
+
+
 def test_command_that_continues_a_restore_has_the_key_of_its_snapshot(world):
     world.saved(key_file="/home/ada/key.txt")
     record = world.restore(f"{ID}-1").record
