@@ -19,6 +19,9 @@
 - name: Reboot the load balancers
   ansible.builtin.import_playbook: _reboot/load_balancers.yml
 
+- name: Install the updates that need no reboot
+  ansible.builtin.import_playbook: _reboot/updates.yml
+
 - name: Verify
   ansible.builtin.import_playbook: _reboot/finish.yml
 

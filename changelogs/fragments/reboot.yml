@@ -1,5 +1,8 @@
 ---
+minor_changes:
+  - reboot - ``reboot_security_update`` installs only the updates for security.
 breaking_changes:
+  - reboot - with ``reboot_update``, a host is drained and rebooted only if one of its updates needs it. To reboot all hosts, set ``reboot_force``.
   - >-
     reboot - includes the load balancers. It refuses one that does not answer, or from which no other one takes over. To accept
     that interruption, add ``NoRedundancy`` to ``cluster_kubeadm_ignore_preflight_errors``. To leave load balancers out, set

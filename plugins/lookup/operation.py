@@ -16,7 +16,7 @@ options:
     description:
       - Instead, return these hosts of the run in the order of its plan, or the V(sizes) of its batches of workers.
     type: str
-    choices: [resumed, servers, workers, load_balancers, sizes]
+    choices: [resumed, servers, workers, load_balancers, sizes, in_place, in_place_sizes]
   note:
     description:
       - Instead, return the V(unmanaged_pods) that the plan lets drains delete, or whether it V(forces_drains).
@@ -59,4 +59,4 @@ def _from_drain_order(part: str) -> list[Any]:
     """Return a value for ``hosts`` or ``serial`` of a play. It is never empty, which Ansible refuses for ``hosts``."""
     if values := list(run_notes.read(run_notes.DRAIN_ORDER).get(part, ())):
         return values
-    return [1] if part == "sizes" else [_NO_HOSTS]
+    return [1] if part.endswith("sizes") else [_NO_HOSTS]

@@ -26,6 +26,13 @@ options:
       - In check mode, apt fetches them into a temporary folder.
     type: bool
     default: false
+  security_updates:
+    description:
+      - Whether to look for the updates of packages that lack a security fix. O(updates) includes them.
+      - The module fails if no repository of the host tells which updates these are.
+    type: bool
+    default: false
+    version_added: 2.0.0
   timeout_seconds:
     description: How long to wait for other processes that use apt.
     type: int
@@ -48,11 +55,18 @@ reasons:
   elements: str
   sample: [/run/reboot-required (linux-image-6.1.0-42-amd64)]
 updates:
-  description: Packages that have updates. Empty if O(updates) is false.
+  description: Packages that have updates. Empty without O(updates) and O(security_updates).
   returned: success
   type: list
   elements: str
-  sample: [openssl]
+  sample: [libssl3, tzdata]
+updates_with_reboot:
+  description: Those of the updates that need a reboot, such as a kernel, or a library of a running service.
+  returned: success
+  type: list
+  elements: str
+  sample: [libssl3]
+  version_added: 2.0.0
 """
 
 import os
@@ -67,6 +81,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import reboot
 from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt, errors, sources
+from ansible_collections.kubeadm.ha.plugins.module_utils._packages.updates import for_security, needing_reboot
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD
 
@@ -79,8 +94,8 @@ def updates(module: AnsibleModule, scratch: str) -> list[str]:
         Refusal: the lists of packages cannot be fetched or read.
     """
     manager = facts.package_manager()
+    options = apt.with_copied_lists(scratch) if manager == "apt" and module.check_mode else []
     if manager == "apt":
-        options = apt.with_copied_lists(scratch) if module.check_mode else []
         try:
             apt.run(module, ["apt-get", "update", *options], module.params["timeout_seconds"])
         except ChangeFailed as failure:
@@ -98,6 +113,9 @@ def updates(module: AnsibleModule, scratch: str) -> list[str]:
         problem = errors.explain(" ".join(command[:4]), error or f"exit code {code}", sources.read())
         raise Refusal([replace(problem, code="CommandFailed")])  # the released code of this error
     found = parse(output)
+    if not module.params["updates"]:
+        lacking = for_security(found, manager, module.run_command, options)
+        found = {name: version for name, version in found.items() if name in lacking}
     # The service of a host with upstream's archive does not run the package's program.
     running = "" if runtime_releases.selected() else runtime_releases.running().get(CONTAINERD, "")
     for name, release in reboot.major_upgrades(found, running).items():
@@ -105,13 +123,14 @@ def updates(module: AnsibleModule, scratch: str) -> list[str]:
         action = "This run leaves it out. Set cluster_container_runtime_version, and run upgrade.yml."
         offered, expected = f"an update to {release}", f"the same major version as {running}"
         module.warn(str(Problem("this host", name, offered, expected, action, "ContainerRuntimeVersion")))
-    return [*found]
+    return [*found, *reboot.unconfigured(output)]
 
 
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "updates": {"type": "bool", "default": False},
+            "security_updates": {"type": "bool", "default": False},
             "timeout_seconds": {"type": "int", "default": 300},
         },
         supports_check_mode=True,
@@ -119,8 +138,10 @@ def main() -> None:
     # The lists of apt can be too large for a /tmp in memory.
     with reported(module), tempfile.TemporaryDirectory(dir="/var/tmp") as scratch:
         os.chmod(scratch, 0o755)  # apt downloads as a user of its own
-        found = updates(module, scratch) if module.params["updates"] else []
-    module.exit_json(changed=False, reasons=reboot.reasons(module.run_command), updates=found)
+        found = updates(module, scratch) if module.params["updates"] or module.params["security_updates"] else []
+        with_reboot = needing_reboot(found, facts.package_manager(), module.run_command)
+    reasons = reboot.reasons(module.run_command)
+    module.exit_json(changed=False, reasons=reasons, updates=found, updates_with_reboot=with_reboot)
 
 
 if __name__ == "__main__":

@@ -124,8 +124,10 @@ def upgrade(cluster, pick):
 
 
 def reboot(cluster, pick):
-    """Let one host ask for a reboot. With one pick in twelve, all do."""
+    """Let one host ask for a reboot. With one pick in twelve, all do, and with another, a package has an update."""
     names = [*cluster.nodes, *cluster.memory.groups.get("etcd", ())]
+    if pick == 8:
+        return _update(names)
     due = names if pick == 11 else [choose(names, pick)]
     for name in due:
         host(name).check_output("touch /run/reboot-required")
@@ -133,6 +135,17 @@ def reboot(cluster, pick):
         "reboot",
         options=("--limit", ",".join(due)) if pick < 9 else (),
         achieved=lambda: not any(host(name).file("/run/reboot-required").exists for name in due),
+    )
+
+
+def _update(names):
+    """A tilde makes a version older."""
+    for name in names:
+        host(name).check_output("sed -i '/^Package: sed$/,/^$/s/^Version: .*/&~old/' /var/lib/dpkg/status")
+    return Command(
+        "reboot",
+        {"reboot_update": True},
+        achieved=lambda: not any("~old" in host(name).package("sed").version for name in names),
     )
 
 

@@ -5,6 +5,7 @@
 - name: Find out which hosts need a reboot
   kubeadm.ha.reboot_info:
     updates: "{{ reboot_update | default(false) }}"
+    security_updates: "{{ reboot_security_update | default(false) }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   register: __reboot_info
   ignore_unreachable: true # the plan names every host that does not answer
@@ -20,7 +21,7 @@
   ignore_errors: true # noqa: ignore-errors - and every failed check
   when:
     - __cluster_plan_observation.address is defined and __reboot_info.reasons is defined
-    - reboot_force | default(false) | bool or __reboot_info.reasons is truthy or __reboot_info.updates is truthy
+    - reboot_force | default(false) | bool or __reboot_info.reasons is truthy or __reboot_info.updates_with_reboot is truthy
 
 - name: Plan the reboots
   kubeadm.ha.internal.reboot_plan:
@@ -33,6 +34,7 @@
     outside_scope: "{{ __cluster_plan_outside.results }}"
     info: __reboot_info
     next_boot: __reboot_next_boot
+    installs_updates: "{{ reboot_update | default(false) | bool or reboot_security_update | default(false) | bool }}"
     force: "{{ reboot_force | default(omit) }}"
     batch: "{{ reboot_batch | default(omit) }}"
     max_nodes: "{{ reboot_max_nodes | default(omit) }}"

@@ -8,26 +8,8 @@
         state: touch
         mode: "0644"
 
-    - name: Complete an interrupted installation
-      kubeadm.ha.interrupted_packages:
-      when: reboot_made.package_managers[inventory_hostname] == 'apt'
-
-    - name: Install the updates
-      ansible.builtin.package:
-        name: "{{ reboot_made.updates[inventory_hostname] }}"
-        state: latest # noqa: package-latest - the user asked for updates
-        use: "{{ reboot_made.package_managers[inventory_hostname] }}"
-      module_defaults:
-        ansible.builtin.apt:
-          lock_timeout: 600
-      register: __reboot_installation
-      ignore_errors: true # the next task fails
-
-    - name: Explain the error of the package manager
-      kubeadm.ha.host_packages:
-        name: "{{ reboot_made.updates[inventory_hostname] }}"
-        failure: "{{ __reboot_installation }}"
-      when: __reboot_installation is failed
+    - name: Install them
+      ansible.builtin.import_tasks: update.yml
 
     - name: Check that the host can boot with the updates, such as a new kernel
       kubeadm.ha.internal.next_boot:

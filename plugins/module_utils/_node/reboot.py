@@ -58,6 +58,12 @@ def updates_of_apt(simulation: str) -> dict[str, str]:
     return {name: version for name, version in _UPDATE.findall(simulation) if is_ours(name)}
 
 
+def unconfigured(simulation: str) -> list[str]:
+    """The packages in the same output whose installation has failed or was interrupted."""
+    installed, configured = (re.findall(rf"^{verb} (\S+)", simulation, re.MULTILINE) for verb in ("Inst", "Conf"))
+    return [name for name in configured if name not in installed and is_ours(name)]
+
+
 def updates_of_dnf(listed: str) -> dict[str, str]:
     """The new version of each package in the output of ``dnf check-update``, without Kubernetes."""
     rows = [line.split() for line in listed.partition("Obsoleting Packages")[0].splitlines()]

@@ -91,7 +91,8 @@ OPERATIONS = {
         changes=ALWAYS,
         result="reboot_made",
         uses_endpoint=True,
-        options=("batch", "force", "update", "max_nodes"),
+        options=("batch", "force", "update", "max_nodes", "security_update"),
+        goes_on_after={"__reboot_pending": "updates"},
         widened_by="reboot_include_load_balancers",
     ),
     "remove_node": Operation(

@@ -53,7 +53,7 @@ def _wrong_reboot_options(inventory: Inventory) -> Iterator[Problem]:
 
     The check of the inventory accepts null for them, and does not check the variables of a play.
     """
-    for name in ("reboot_timeout_seconds", "reboot_drain_timeout_seconds", "reboot_update"):
+    for name in ("reboot_timeout_seconds", "reboot_drain_timeout_seconds", "reboot_update", "reboot_security_update"):
         if inventory.extra_variables.get(name) is not None:
             continue  # it overrides the default, so that check sees it
         for host in inventory.scope:

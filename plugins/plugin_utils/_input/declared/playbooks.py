@@ -70,10 +70,16 @@ REBOOT = {
     ),
     "reboot_update": Option(
         "bool",
-        "Whether to install the updates of the system's packages before the reboot. This includes containerd, "
-        "within its major version, and runc. Packages on hold, of Kubernetes, of CRI-O and of Docker stay as "
-        "they are.",
+        "Whether to install the updates of the system's packages. A host reboots only if one of them needs it. This "
+        "includes containerd, within its major version, and runc. Packages on hold, of Kubernetes, of CRI-O and of "
+        "Docker stay as they are.",
         default=False,
+    ),
+    "reboot_security_update": Option(
+        "bool",
+        "Whether to update the packages that lack a security fix. C(reboot_update) includes them.",
+        default=False,
+        version_added="2.0.0",
     ),
     "reboot_batch": Option(
         "str",

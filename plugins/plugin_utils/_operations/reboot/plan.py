@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
+
 from ..._frame import rolling
 from ..._frame.plan import Plan, Step
 from ..._input import virtual_ip
@@ -38,18 +40,25 @@ def _steps(request: Request, reboots: reboot.Reboot) -> Iterator[Step]:
     for host in reboots.hosts:
         updates = sorted(request.options.updates.get(host, ()))
         yield Step(f"update {', '.join(updates)}, and reboot" if updates else "reboot", [host])
+    for host in reboots.only_updated:
+        updates = sorted(request.options.updates.get(host, ()))
+        yield Step(f"update {', '.join(updates)}" if updates else "complete the installation of packages", [host])
     yield Step("", [min(wanted.scope - wanted.load_balancers or wanted.scope)], "reboot_end")
 
 
 def _values(request: Request, reboots: reboot.Reboot) -> dict[str, Any]:
     """Return what the plays read from ``reboot_made``."""
+    answer = rolling.answer(request.state.wanted, request.state.seen, reboots)
+    in_place = {"in_place": reboots.only_updated, "in_place_sizes": [len(batch) for batch in reboots.in_place]}
     return {
-        **rolling.answer(request.state.wanted, request.state.seen, reboots),
+        **answer,
+        "turns": answer["turns"] | in_place,
+        "in_place": some(reboots.only_updated),
         "began_at": request.now,
         "batch": request.options.batch,
         "hooks": rolling.hooks_of_nodes(reboots, request.hooks),
         "hosts": reboots.hosts,
-        "updates": {host: request.options.updates.get(host, []) for host in reboots.hosts},
+        "updates": {host: request.options.updates.get(host, []) for host in (*reboots.hosts, *reboots.only_updated)},
         "hands_over": reboots.hands_over,
         "virtual_ip": virtual_ip.describe(request.state.wanted),
     }

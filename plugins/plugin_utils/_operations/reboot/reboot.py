@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, grouped, some
@@ -29,12 +29,14 @@ class Ask:
 
     Attributes:
         reasons: by host, why it needs a reboot.
-        updates: by host, the packages to update before its reboot.
+        updates: by host, the packages to update.
         force: reboot all hosts.
         batch: how many workers are rebooted at once, a number or a percentage.
         max_nodes: after how many hosts the run ends; empty for all.
         balancers: also reboot the hosts that are only load balancers.
         losses: what the hosts have now, and their boot does not bring back.
+        updates_with_reboot: by host, those of its updates that need a reboot.
+        installs_updates: the user has asked for updates, so the run also completes an interrupted installation.
     """
 
     reasons: Mapping[str, Sequence[str]] = field(default_factory=dict)
@@ -44,6 +46,8 @@ class Ask:
     max_nodes: str = ""
     balancers: bool = True
     losses: Sequence[Finding] = ()
+    updates_with_reboot: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    installs_updates: bool = False
 
 
 @dataclass
@@ -54,11 +58,17 @@ class Reboot(rolling.Rolling):
         hosts: the hosts to reboot, and why.
         hands_over: those of the hosts that give the virtual IP of keepalived to another one first.
         postpones: the run marks all its hosts first, so that the next run finds those that are left.
+        in_place: the batches of the hosts that only get updates, in their order.
     """
 
     hosts: dict[str, str] = field(default_factory=dict)
     hands_over: list[str] = field(default_factory=list)
     postpones: bool = False
+    in_place: list[list[str]] = field(default_factory=list)
+
+    @property
+    def only_updated(self) -> list[str]:
+        return [host for batch in self.in_place for host in batch]
 
 
 def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> Reboot:
@@ -79,13 +89,16 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     # Otherwise, each run with max_nodes would reboot the same hosts.
     force = ask.force and not any(POSTPONED_REASON in reasons for reasons in ask.reasons.values())
     for host in sorted(scope & looks.keys()):
-        updates = ask.updates.get(host, ())
+        updates = ask.updates_with_reboot.get(host, ())
         why = [*ask.reasons.get(host, ()), *([f"updates of {some(updates)}"] if updates else [])]
         if why or force:
             made.hosts[host] = "; ".join(why) or "forced"
     made.postpones = force and bool(ask.max_nodes)
+    without_reboot = scope & looks.keys() - made.hosts.keys()
     rolling.take_turns(made, state, made.hosts, ask.batch, ask.max_nodes)
     made.hosts = {host: made.hosts[host] for host in made.order.hosts() or made.hosts}
+    if not made.refusals:
+        _update_in_place(made, state, ask, without_reboot)
     if ask.balancers:
         _check_balancers(made, state)
     # An interrupted run has rebooted these hosts. This run waits for them before it takes down the next one.
@@ -118,6 +131,16 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         made.refusals += rolling.unhealthy_members(state, starting) + etcd_views.broken_links(looks, made.hosts)
         made.refusals += rolling.missing_control_planes(made, state)
     return made
+
+
+def _update_in_place(made: Reboot, state: State, ask: Ask, hosts: Collection[str]) -> None:
+    """Order the updates of these hosts like reboots, because the script of any package can break its host."""
+    interrupted = {host for host in hosts if ask.installs_updates and state.answered[host].packages_interrupted}
+    due = interrupted | {host for host in hosts if ask.updates.get(host)}
+    room = str(int(ask.max_nodes) - len(made.hosts)) if ask.max_nodes else ""
+    order = drain_order.decide(state, due, ask.batch, room)
+    made.in_place = [batch for kind in drain_order.KINDS for batch in order.batches[kind]]
+    made.order.later += order.later
 
 
 def _losses(made: Reboot, wanted: Wanted, losses: Sequence[Finding], known: Sequence[Finding]) -> list[Finding]:
@@ -177,6 +200,8 @@ def text(made: Reboot) -> str:
     width = max((len(host) for host, _why in rows), default=0)
     lines = [f"Hosts to reboot: {len(made.hosts)}{cluster}"]
     lines += [f"  {host:<{width}}  {why}" for host, why in rows]
-    if not made.hosts and not made.refusals and not made.order.resumed:
+    if made.in_place:
+        lines.append(f"Hosts to update without a reboot: {len(made.only_updated)}")
+    elif not made.hosts and not made.refusals and not made.order.resumed:
         lines.append("  Nothing to do: no host of this run needs a reboot. To reboot anyway, set reboot_force=true.")
     return "\n".join([*lines, *rolling.closing_lines(made)])

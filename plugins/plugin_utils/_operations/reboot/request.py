@@ -27,6 +27,7 @@ OPTIONS: dict[str, Any] = {
     "observation": {"type": "str", "required": True},
     "info": {"type": "str", "required": True},  # the variable in which each host has the result of reboot_info
     "next_boot": {"type": "str", "required": True},  # the same for next_boot, which only some hosts run
+    "installs_updates": {"type": "bool", "default": False},
     "force": {"type": "bool", "default": False},
     "batch": {"type": "str"},
     "max_nodes": {"type": "str"},
@@ -69,6 +70,8 @@ def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Temp
         options=Ask(
             reasons={host: result.get("reasons", []) for host, result in needs.items()},
             updates={host: result.get("updates", []) for host, result in needs.items()},
+            updates_with_reboot={host: result.get("updates_with_reboot", []) for host, result in needs.items()},
+            installs_updates=options["installs_updates"],
             losses=[_finding(host, record) for host, result in boots.items() for record in result.get("findings", ())],
             force=options["force"],
             batch=options["batch"] or "1",

@@ -104,6 +104,10 @@ CODES = {
         "Another program uses a port from the range of NodePorts.",
         "Let the program use another port. A Service with the same port would not work.",
     ),
+    "NoSecurityUpdates": Code(
+        "No repository of a host tells which updates are for security.",
+        "Add the distribution's repository for security, or install [all updates](operations/updates.md).",
+    ),
     "NotWritable": Code(
         "A planned step cannot write a file or a folder. It is immutable, append-only, or on a read-only mount.",
         "Remove the attribute with `chattr`, or mount the file system for writing.",

@@ -76,3 +76,7 @@ def test_reasons_are_updated_packages_kernel_and_systemd(tmp_path: Path, monkeyp
     found = reboot.reasons(run)
     assert found[0] == f"{tmp_path}/required (libc6)"
     assert found[1] == f"kernel 999.0 instead of {os.uname().release}"
+
+
+def test_package_that_only_waits_for_its_configuration_is_found() -> None:
+    assert reboot.unconfigured(f"{APT}Conf tzdata (2026a-1 Debian:12 [all])\n") == ["tzdata"]

@@ -82,7 +82,8 @@ def planned(ask, *, check_mode=False, **changes):
 def test_hosts_reboot_once_if_they_need_it_and_control_planes_one_by_one(
     needing: set[str], updated: set[str], force: bool
 ) -> None:
-    ask = reboot.Ask(dict.fromkeys(needing, ["kernel"]), dict.fromkeys(updated, ["openssl"]), force)
+    updates = dict.fromkeys(updated, ["openssl"])
+    ask = reboot.Ask(dict.fromkeys(needing, ["kernel"]), updates, force, updates_with_reboot=updates)
     wanted, made = decide(ask)
     assert made.refusals == []
     assert made.hosts.keys() == (wanted.scope if force else needing | updated)
@@ -93,6 +94,25 @@ def test_hosts_reboot_once_if_they_need_it_and_control_planes_one_by_one(
     steps = {change.subject: change.action for change in applied.changes}
     assert steps == {host: "update openssl, and reboot" if host in updated else "reboot" for host in made.hosts}
     assert (checked.groups, checked.changes) == ({}, applied.changes)
+
+
+def test_updates_that_need_no_reboot_follow_the_reboots_and_drain_no_node():
+    updates = {"cp1": ["tzdata"], "cp2": ["libc6", "tzdata"], "cp3": ["tzdata"], "w1": ["vim"], "w2": ["vim"]}
+    made = planned(reboot.Ask(updates=updates, updates_with_reboot={"cp2": ["libc6"]}, batch="2"))
+    assert [(change.subject, change.action) for change in made.changes] == [
+        ("cp2", "update libc6, tzdata, and reboot"),
+        ("cp1", "update tzdata"),
+        ("cp3", "update tzdata"),
+        ("w1", "update vim"),
+        ("w2", "update vim"),
+    ]
+    assert (made.values["turns"]["drains"], made.values["turns"]["in_place_sizes"]) == ([["cp2"]], [1, 1, 2])
+
+
+@pytest.mark.parametrize(("most", "updated", "later"), [("1", [], ["cp1", "w1"]), ("2", ["cp1"], ["w1"])])
+def test_max_nodes_also_counts_the_hosts_that_only_get_updates(most, updated, later):
+    turns = planned(reboot.Ask({"w2": ["kernel"]}, {"cp1": ["vim"], "w1": ["vim"]}, max_nodes=most)).values["turns"]
+    assert (turns["workers"], turns["in_place"], turns["later"]) == (["w2"], updated, later)
 
 
 @pytest.mark.parametrize(
