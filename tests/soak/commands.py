@@ -3,6 +3,7 @@
 
 import json
 import re
+import shutil
 import time
 
 import aging
@@ -246,7 +247,11 @@ def export(cluster, pick):
         has_nodes = all(f"{name}:" in hosts for name in cluster.nodes)
         return has_nodes and found["cluster_kubernetes_version"].lstrip("v") == cluster.memory.version
 
-    return Command("export", {"export_path": str(folder)}, achieved=describes_cluster)
+    def delete_incomplete_export():
+        shutil.rmtree(folder, ignore_errors=True)  # its error advises a new folder
+
+    given = {"export_path": str(folder)}
+    return Command("export", given, achieved=describes_cluster, before_retry=delete_incomplete_export)
 
 
 def self_hosting(cluster, pick):

@@ -42,6 +42,7 @@ class Episode:
         for _stage in range(3):
             if self.done and self.command.achieved():
                 return
+            self.command.before_retry()
             if not (refusal := self._expect_success(self._run(self.command))):
                 return
             before = self.cluster.id, self.cluster.has_two_cas

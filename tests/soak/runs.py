@@ -30,6 +30,7 @@ class Command:
     Attributes:
         achieved: whether the cluster shows what the command is for.
         afterwards: what the user does when it has succeeded.
+        before_retry: what the user does before the same command runs again.
         refused: whether this cluster has to refuse it. None if it may also do nothing.
     """
 
@@ -38,6 +39,7 @@ class Command:
     options: tuple = ()
     achieved: Callable = lambda: True
     afterwards: Callable = lambda: None
+    before_retry: Callable = lambda: None
     refused: bool | None = False
 
     def having(self, *options, **variables):
