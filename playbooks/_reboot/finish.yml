@@ -18,7 +18,8 @@
     - name: Print a summary
       ansible.builtin.debug:
         msg: >-
-          {{ 'Updated without a reboot: %s. ' | format(reboot_made.in_place) if reboot_made.in_place }}Rebooted: {{ (reboot_made.hosts | list)[:20] | join(', ') or 'no host' }}{{
+          {{ 'Updated without a reboot: %s. ' | format(reboot_made.in_place) if reboot_made.in_place
+          }}Rebooted: {{ (reboot_made.hosts | list)[:20] | join(', ') or 'no host' }}{{
           ' and %d more' | format(reboot_made.hosts | length - 20) if reboot_made.hosts | length > 20 else '' }}.
           {{ 'The cluster is as healthy as before.' if reboot_made.hosts or reboot_made.in_place }}{{
           ' Hosts that are left for the next run: %d.' | format(reboot_made.turns.later | length) if reboot_made.turns.later else '' }}

@@ -66,7 +66,7 @@ def _differences(restore: Restore) -> Iterator[str]:
 
 
 def _descriptions(restore: Restore) -> list[str]:
-    return [f"{listed(step.hosts)}: {step.description}" for step in steps.of(restore) if step.changes]
+    return [f"{listed([*step.hosts])}: {step.description}" for step in steps.of(restore) if step.changes]
 
 
 def of_host(wanted: Wanted, host: str, observation: Observation) -> dict[str, Any]:
