@@ -6,16 +6,15 @@
 from __future__ import annotations
 
 import datetime
-from collections.abc import Iterator
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import MANY, grouped, report, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import MANY, report, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
 
 from ..._frame.approval import CONTROLLER
 from ..._subjects.control_plane.certificates import COMMAND
 from .ca_rotation import Rotation
-from .renewal import Renewal, Work
+from .renewal import Renewal
 from .request import Request
 
 
@@ -36,32 +35,11 @@ def text(request: Request, renewal: Renewal, rotation: Rotation) -> str:
         lines.append(f"  {ends:<16}  {name:<{width}}  {certificate.path}")
     if len(shown) < len(entries):
         lines.append(f"  and {len(entries) - len(shown)} more")
-    if not request.rotates:
-        lines += _renewal_lines(request, renewal, width)
+    if not request.rotates and not renewal.work:
+        lines.append("There is nothing to renew on the hosts.")
+    if renewal.work and not request.renew:
+        lines.append(f"The steps renew what expires within {request.days} days. To apply them: {COMMAND}")
     return "\n".join([*lines, *rotation.text(now=request.rotates), *report(renewal.warnings)])
-
-
-def _renewal_lines(request: Request, renewal: Renewal, width: int) -> Iterator[str]:
-    if not renewal.work:
-        yield "There is nothing to renew on the hosts."
-        return
-    yield f"Renewal of certificates that expire within {request.days} days, and what it restarts"
-    for names, work in grouped({name: _describe(work) for name, work in sorted(renewal.work.items())}):
-        yield f"  {names:<{width}}  {work}"
-    if not request.renew:
-        yield f"  Nothing is renewed now. To renew them: {COMMAND}"
-
-
-def _describe(work: Work) -> str:
-    parts = {
-        "kubeadm certs renew": list(work.kubeadm.values()),
-        "request": list(work.requests.values()),
-        "kubelet": [path.rpartition("/")[2] for path in work.kubelet],
-        "restart": list(work.pods),
-    }
-    if work.changes_files_of_pods and not work.pods:
-        parts["restart"] = ["what reads them"]
-    return "; ".join(f"{verb} {', '.join(names)}" for verb, names in parts.items() if names)
 
 
 def summary(request: Request, renewal: Renewal, rotation: Rotation) -> str:

@@ -66,8 +66,9 @@ def test_control_plane_signs_with_its_own_keys_and_requests_the_rest() -> None:
     assert planned.groups["w1"] == ["certificates_kubelet", "certificates_token"]
     renewals = [step.action for step in planned.changes if step.subject == "cp1"][:2]
     assert renewals == [f"renew {API_SERVER}", "renew apiserver-etcd-client"]
-    assert "kubeadm certs renew apiserver; request apiserver-etcd-client;" in planned.text
-    assert "kubeadm certs renew etcd-peer;" in planned.text
+    assert ("etcd1", f"renew {peer}") in [(step.subject, step.action) for step in planned.changes]
+    assert planned.text.count(API_SERVER) == 1, "only in the list of certificates"
+    assert "restart" not in planned.text, "the steps stand once"
 
 
 def test_interrupted_renewal_continues_with_restarts() -> None:
