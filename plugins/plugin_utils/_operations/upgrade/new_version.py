@@ -110,6 +110,13 @@ def surprises(state: State, rewritten: Collection[str]) -> Iterator[Problem]:
     yield from (finding.problem for finding in findings if finding.problem.host in (CLUSTER, *rewritten))
 
 
+def add_ons(cluster: Observation, version: Version) -> list[str]:
+    """Return the add-ons that kubeadm writes again when the last control plane gets this version."""
+    keeps_coredns = dns.stays_in_upgrade(cluster.settings.get("cluster", ""), version.minor)
+    names = ["CoreDNS"] if cluster.coredns and not keeps_coredns else []
+    return [*names, "kube-proxy"] if cluster.versions.get("kube_proxy") else names
+
+
 def replaced_coredns(cluster: Observation, path: Sequence[Version]) -> list[Problem]:
     """Return the problem that kubeadm would write its own CoreDNS over that of kubespray, with the user's settings."""
     recorded = cluster.settings.get("cluster", "")

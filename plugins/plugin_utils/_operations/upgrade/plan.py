@@ -33,6 +33,9 @@ from .protections import plan as protections
 from .request import Request
 from .upgrade import Upgrade
 
+# A version of Kubernetes can have another sandbox image, which the runtime's configuration names.
+_CONFIGURE_RUNTIME = "update the container runtime's configuration, with a restart if it changes"
+
 
 @dataclass(frozen=True)
 class _Decisions:
@@ -142,17 +145,21 @@ def _steps(request: Request, decisions: _Decisions) -> Iterator[Step]:
     for host, image in upgrade.etcd_images.items():
         yield Step(f"restart etcd with {image}", [host], _leader_last("upgrade_old_etcd", host, upgrade.etcd_images))
     for host in upgrade.etcd:
-        yield Step("upgrade etcd and the kubelet", [host], _leader_last("upgrade_etcd", host, upgrade.etcd))
+        group = _leader_last("upgrade_etcd", host, upgrade.etcd)
+        yield Step(f"{_CONFIGURE_RUNTIME}, and upgrade etcd and the kubelet", [host], group)
     for number, (version, hosts) in enumerate(zip(upgrade.path, upgrade.rounds), start=1):
         if number > 1:  # the plan itself rehearses the first version
             yield Step("", [*upgrade.kubelets, *hosts], f"upgrade_rehearsal_{number}")
         yield Step(f"upgrade the control plane to {version}", hosts, f"upgrade_round_{number}", covered_by=CLUSTER)
+        add_ons = new_version.add_ons(request.state.answered[upgrade.api_host], version)
+        yield Step(f"install the release for Kubernetes {version}", add_ons, covered_by=CLUSTER)
 
     for host in upgrade.runtimes:
         yield Step(f"upgrade the container runtime to {wanted.runtime_of(host).version}", [host], "upgrade_runtime")
     for host in upgrade.order.hosts() or upgrade.kubelets:
         group = "upgrade_control_plane" if host in wanted.control_plane else "upgrade_workers"
-        yield Step(f"drain the node, and upgrade the kubelet from {upgrade.kubelets[host]}", [host], group)
+        action = f"drain the node, {_CONFIGURE_RUNTIME}, and upgrade the kubelet from {upgrade.kubelets[host]}"
+        yield Step(action, [host], group)
     # Also without other steps, because a run may have been interrupted just before this one.
     ready = [host for host in sorted(wanted.control_plane & wanted.scope) if upgrade.names.get(host) in upgrade.nodes]
     yield Step("", ready, "upgrade_static_pods")

@@ -14,6 +14,7 @@ from ansible_collections.kubeadm.ha.tests.unit.plugins.plugin_utils._operations.
     NEWEST,
     Cluster,
     member,
+    with_coredns,
 )
 
 
@@ -31,8 +32,11 @@ def test_check_mode_has_the_same_steps_and_gives_no_play_a_host():
     assert approval.lines(applied.changes) == [
         "Step for cp1: take a snapshot of etcd, unless this upgrade has one",
         "Step for cp1, cp2, cp3: upgrade the control plane to 1.35.9",
+        "Step for kube-proxy: install the release for Kubernetes 1.35.9",
         "Step for cp1, cp2, cp3: upgrade the control plane to 1.36.2",
-        "Step for cp1, cp2, cp3, w1: drain the node, and upgrade the kubelet from v1.34.3",
+        "Step for kube-proxy: install the release for Kubernetes 1.36.2",
+        "Step for cp1, cp2, cp3, w1: drain the node, update the container runtime's configuration, "
+        "with a restart if it changes, and upgrade the kubelet from v1.34.3",
         "Step for cp1, cp2, cp3: restart the pods that still use former certificates",
     ]
     assert hosts_of(applied, "upgrade_round_2") == ["cp1", "cp2", "cp3"]
@@ -54,6 +58,14 @@ def test_hosts_that_pull_images_have_a_step(present, has_bundle, hosts):
     assert not result.refusals
     assert [change.subject for change in result.changes if change.action == "pull the new images"] == hosts
     assert bool(result.changes) == (present != "1.36.2")
+
+
+@pytest.mark.parametrize(
+    ("folder", "add_ons"), [("pki", ["CoreDNS", "kube-proxy"]), ("ssl", ["kube-proxy"])], ids=["kubeadm", "kubespray"]
+)
+def test_add_ons_that_kubeadm_replaces_have_a_step(folder, add_ons):
+    result = plan(request_for(with_coredns("1.33.1", folder), "1.34.9"), check_mode=True)
+    assert [change.subject for change in result.changes if "release for Kubernetes 1.34.9" in change.action] == add_ons
 
 
 def rehearsed(result):
