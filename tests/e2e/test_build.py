@@ -139,7 +139,9 @@ def test_readmes_kubectl_command_works(build: Run) -> None:
 
 
 def test_check_mode_finds_nothing_to_change(build: Run) -> None:
-    assert set(succeed(playbook("--check", "--diff")).changed.values()) == {0}
+    checked = succeed(playbook("--check", "--diff"))
+    assert set(checked.changed.values()) == {0}
+    assert "This plan has no steps" in checked.output.partition("SUMMARY")[2]
 
 
 def test_second_run_with_the_installed_collection_and_a_shuffled_inventory_changes_nothing(

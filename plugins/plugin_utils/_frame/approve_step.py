@@ -76,6 +76,8 @@ def _print_plan(run: Run, planned_steps: Sequence[Change], digest: str) -> None:
         if work.playbook != run.name
     ]
     lines += approval.lines(planned_steps)
+    if not planned_steps and not run.applies_plan:
+        lines.append("This plan has no steps: there is nothing to change.")
     lines.append(f"Digest of this plan: {digest}")
     show = output.show if run.applies_plan else output.show_last
     show("\n".join(lines))

@@ -59,12 +59,14 @@ class Reboot(rolling.Rolling):
         hands_over: those of the hosts that give the virtual IP of keepalived to another one first.
         postpones: the run marks all its hosts first, so that the next run finds those that are left.
         in_place: the batches of the hosts that only get updates, in their order.
+        installs_updates: see ``Ask``.
     """
 
     hosts: dict[str, str] = field(default_factory=dict)
     hands_over: list[str] = field(default_factory=list)
     postpones: bool = False
     in_place: list[list[str]] = field(default_factory=list)
+    installs_updates: bool = False
 
     @property
     def only_updated(self) -> list[str]:
@@ -93,6 +95,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         why = [*ask.reasons.get(host, ()), *([f"updates of {some(updates)}"] if updates else [])]
         if why or force:
             made.hosts[host] = "; ".join(why) or "forced"
+    made.installs_updates = ask.installs_updates
     made.postpones = force and bool(ask.max_nodes)
     without_reboot = scope & looks.keys() - made.hosts.keys()
     rolling.take_turns(made, state, made.hosts, ask.batch, ask.max_nodes)
@@ -203,5 +206,6 @@ def text(made: Reboot) -> str:
     if made.in_place:
         lines.append(f"Hosts to update without a reboot: {len(made.only_updated)}")
     elif not made.hosts and not made.refusals and not made.order.resumed:
-        lines.append("  Nothing to do: no host of this run needs a reboot. To reboot anyway, set reboot_force=true.")
+        needs = "an update or a reboot" if made.installs_updates else "a reboot"
+        lines.append(f"  Nothing to do: no host of this run needs {needs}. To reboot anyway, set reboot_force=true.")
     return "\n".join([*lines, *rolling.closing_lines(made)])

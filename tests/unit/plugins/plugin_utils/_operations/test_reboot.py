@@ -174,6 +174,11 @@ def test_alarm_of_etcd_stops_each_reboot_because_a_drain_writes(name: str) -> No
     assert [problem.code for problem in made.refusals] == ["EtcdAlarm"]
 
 
+def test_plan_says_that_it_has_found_no_update():
+    _wanted, made = decide(reboot.Ask(installs_updates=True))
+    assert "no host of this run needs an update or a reboot" in reboot.text(made)
+
+
 def test_dead_endpoint_is_refused_also_if_no_host_needs_a_reboot():
     _wanted, made = decide(reboot.Ask(), endpoint=False)
     assert [problem.code for problem in made.refusals] == ["EndpointUnreachable"]
