@@ -58,9 +58,13 @@ def write_atomic(path: str, content: bytes, mode: int) -> None:
     os.makedirs(folder, mode=0o755, exist_ok=True)
     # mkstemp creates the file with mode 0600, so other users can never read the content.
     handle, temporary = tempfile.mkstemp(dir=folder, prefix=f".{os.path.basename(path)}.")
-    with os.fdopen(handle, "wb") as file, _renaming(file, temporary, path):
-        file.write(content)
-        os.fchmod(file.fileno(), mode)
+    try:
+        with os.fdopen(handle, "wb") as file, _renaming(file, temporary, path):
+            file.write(content)
+            os.fchmod(file.fileno(), mode)
+    except OSError as error:
+        error.filename = error.filename or path  # the error of a full disk names no file
+        raise
 
 
 @contextlib.contextmanager

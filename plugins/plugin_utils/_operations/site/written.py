@@ -37,7 +37,7 @@ _PREPARED_FOR_NODES = {
     "cluster_containerd_cri_settings": CONTAINERD_CONFIG,
     "cluster_docker_settings": DOCKER_CONFIG,
 }
-_KUBELET_PATCHES = {"kubelet settings that upgrades keep": patches.OF_NODE, "kubelet defaults": patches.DEFAULTS}
+_ONLY_IN_PATCHES = ("kubelet settings that upgrades keep", "kubelet defaults")
 
 
 def steps(wanted: Wanted, observations: build.Observations, plan: build.Plan) -> Iterator[Step]:
@@ -79,13 +79,11 @@ def _of_preparation(
 def _of_settings(plan: build.Plan, host: str) -> Iterator[str]:
     settings = plan.settings
     for difference, places in settings.differences.items():
-        if host not in places:
+        if host not in places or difference.setting in _ONLY_IN_PATCHES:
             continue
         name = difference.setting
         if name.startswith("patch "):
             yield f"{patches.FOLDER}/{name.removeprefix('patch ')}"
-        elif name in _KUBELET_PATCHES:
-            yield f"{patches.FOLDER}/{_KUBELET_PATCHES[name]}"
         elif difference in settings.of_kubelets:
             yield constants.KUBELET_CONFIGURATION
             yield from [FLAGS_FILE] if name.startswith("kubelet --") else []
@@ -94,6 +92,10 @@ def _of_settings(plan: build.Plan, host: str) -> Iterator[str]:
         for pod, section in SECTIONS.items():
             if name.startswith((pod, section, f"patch {pod}")):
                 yield f"{constants.MANIFESTS}/{pod}.yaml"
+    if host in settings.new_own_settings:
+        yield f"{patches.FOLDER}/{patches.OF_NODE}"
+    if host in settings.kubelet_defaults:
+        yield f"{patches.FOLDER}/{patches.DEFAULTS}"
     if host in settings.members:
         yield constants.ETCD_MANIFEST
 

@@ -29,6 +29,7 @@ class Decision:
         undone: by host, the changes by hand that kubeadm would undo in this run.
         kubelets: the new configuration of the kubelet, by host.
         kubelet_defaults: by host, the new content of the patch with its defaults.
+        new_own_settings: hosts that get another patch with the settings that only their kubelet has.
         recorded: by host or ConfigMap, fields that the kubelets already have, and that are recorded for upgrades.
         kube_proxy: the new configuration of kube-proxy; empty if it does not change.
         objects: parts of ConfigMaps to apply in the cluster.
@@ -43,6 +44,7 @@ class Decision:
     undone: dict[str, list[Difference]] = field(default_factory=dict)
     kubelets: dict[str, str] = field(default_factory=dict)
     kubelet_defaults: dict[str, Document] = field(default_factory=dict)
+    new_own_settings: set[str] = field(default_factory=set)
     recorded: dict[str, list[str]] = field(default_factory=dict)
     kube_proxy: str = ""
     objects: list[Document] = field(default_factory=list)

@@ -99,6 +99,8 @@ def _decide_kubelet(decision: Decision, kubelet: _Kubelet) -> None:
 
     # The records in the node's patches can be out of date, although the kubelet runs with the right values.
     own, recorded_own = kubelet.own, kubelet.recorded_own()
+    if own != recorded_own:
+        decision.new_own_settings.add(host)
     if own != recorded_own and not differences:
         if recorded_own.keys() <= own.keys():
             decision.recorded[host] = [name for name in own if recorded_own.get(name) != own[name]]

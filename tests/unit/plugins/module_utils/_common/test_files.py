@@ -7,6 +7,7 @@ import contextlib
 import fcntl
 import itertools
 import os
+import resource
 import stat
 import subprocess
 import sys
@@ -264,3 +265,14 @@ def test_replacing_does_not_overwrite_a_file_that_another_run_has_just_finished(
     with files.replacing(str(path)):
         assert path.read_bytes() == b"finished by another"
     assert len(locked) == 2
+
+
+def test_failed_write_names_its_file_and_leaves_nothing(tmp_path):
+    limits = resource.getrlimit(resource.RLIMIT_FSIZE)
+    resource.setrlimit(resource.RLIMIT_FSIZE, (1, limits[1]))
+    try:
+        with pytest.raises(OSError, match="config.yaml"):
+            files.write_atomic(str(tmp_path / "config.yaml"), b"content", 0o644)
+    finally:
+        resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+    assert list(tmp_path.iterdir()) == []

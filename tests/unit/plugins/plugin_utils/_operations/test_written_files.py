@@ -7,6 +7,7 @@ import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._facts.preparation import RECORD
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._system.settings import SYSCTL_CONF
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.certificates import ca_rotation, written
@@ -46,6 +47,11 @@ def test_a_run_without_changes_asks_no_host(cluster):
     ("name", "value", "files"),
     [
         ("cluster_kubelet_configuration", {"maxPods": 60}, {constants.KUBELET_CONFIGURATION: NODES}),
+        (
+            "cluster_node_kubelet_configuration",
+            {"maxPods": 60},
+            {constants.KUBELET_CONFIGURATION: NODES, f"{patches.FOLDER}/{patches.OF_NODE}": NODES},
+        ),
         ("cluster_configuration", {"apiServer": {"extraArgs": {"event-ttl": "2h"}}}, {API_SERVER: PLANES}),
         (
             "cluster_patches",
