@@ -88,6 +88,14 @@ def test_what_the_boot_would_lose_is_refused_before_any_change():
     }, run.output[-6000:]
 
 
+def test_kubelet_on_a_disk_that_was_mounted_by_hand_is_refused():
+    folder = host("w1").check_output("dirname $(readlink /proc/$(pidof kubelet)/exe)")
+    with changed(("w1", MOUNT_BY_HAND.format(folder), f"umount --lazy {folder} && rm -r /srv/disk")):
+        run = reboot("--check", *FORCED, "--limit", "w1")
+    assert run.code != 0
+    assert messages(run) == {("w1", folder, "MountAtBoot")}, run.output[-6000:]
+
+
 def test_volume_of_a_pod_on_a_disk_that_was_mounted_by_hand_is_refused():
     pods = "/api/v1/namespaces/kube-system/pods"
     image = api().get(f"{pods}/etcd-cp1")["spec"]["containers"][0]["image"]

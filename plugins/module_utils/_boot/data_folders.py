@@ -45,7 +45,7 @@ class Folder:
 
 
 def of_cluster() -> list[Folder]:
-    """Return the folders of etcd, kubeadm, the kubelet and the container runtime that this host has."""
+    """Return the folders of etcd, kubeadm, the kubelet and the container runtime, with those of their programs."""
     plain = [constants.KUBERNETES, f"{constants.KUBERNETES}/pki", f"{constants.KUBELET}/pki", constants.SNAPSHOTS]
     if manifest := read_text(constants.ETCD_MANIFEST):
         data = static_pods.etcd_folder_of(manifest)
@@ -56,8 +56,18 @@ def of_cluster() -> list[Folder]:
         *(Folder(os.path.realpath(path)) for path in plain),
         Folder(os.path.realpath(constants.KUBELET), depth=1),
         *(Folder(os.path.realpath(path), depth=1, is_cache=True) for path in _of_runtimes()),
+        *(Folder(path, depth=0) for path in _of_programs()),
     ]
     return [folder for folder in folders if os.path.isdir(folder.path)]
+
+
+def _of_programs() -> list[str]:
+    folders = set()
+    for program in ("kubelet", "containerd", "crio"):
+        for pid, _flags in static_pods.processes(program):
+            with contextlib.suppress(OSError):  # the process has ended
+                folders.add(os.path.dirname(os.readlink(f"/proc/{pid}/exe")))
+    return sorted(folders)
 
 
 def _of_runtimes() -> list[str]:
