@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from typing import Any
 
 from .._common import constants, wait
 from .._common.files import read_text
@@ -64,19 +65,30 @@ def restart_problems(api: kube_api.KubeApi, patience: float = 60.0) -> list[Prob
         patience: seconds to wait until others are ready, for example after their own restart. There is no wait if this
             host's API server is not ready, because then it may always restart.
     """
-    own, others = kube_api.local_is_ready(), other_api_servers(api)
-    answering = wait.result(lambda: [*map(ready, others.values())], patience if own else 0, 1, done=all)
-    return etcd_endpoints.restart_problems(own_name(), own=own, others=len(others), ready=sum(answering))
+    own, others = kube_api.local_is_ready(), _other_control_planes(api)
+    alive = {name for name, node in others.items() if node["ready"]}
+
+    def ask() -> set[str]:
+        return {name for name, node in others.items() if ready(node["address"])}
+
+    def are_back(answering: set[str]) -> bool:
+        # A dead host would cost the whole patience at each restart.
+        return answering >= alive and bool(answering or not others)
+
+    answering = wait.result(ask, patience if own else 0, 1, done=are_back)
+    return etcd_endpoints.restart_problems(own_name(), own=own, others=len(others), ready=len(answering))
 
 
 def other_api_servers(api: kube_api.KubeApi) -> dict[str, str]:
     """Addresses of the other control planes, by node."""
+    return {name: node["address"] for name, node in _other_control_planes(api).items()}
+
+
+def _other_control_planes(api: kube_api.KubeApi) -> dict[str, dict[str, Any]]:
     own = own_name()
     described = (kube_api.describe_node(node) | {"name": node["metadata"]["name"]} for node in api.get(NODES)["items"])
     return {
-        node["name"]: node["address"]
-        for node in described
-        if node["control_plane"] and node["name"] != own and node["address"]
+        node["name"]: node for node in described if node["control_plane"] and node["name"] != own and node["address"]
     }
 
 
