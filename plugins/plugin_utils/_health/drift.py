@@ -98,7 +98,8 @@ def _kubelet_drift(
 def kubelets_by_hand(state: State) -> Iterator[Finding]:
     action = (
         "An upgrade would undo it. To keep it, set it in cluster_node_kubelet_configuration of this host, and run "
-        "site.yml. To replace it now, set it in cluster_kubelet_configuration."
+        "site.yml. To replace it now, set it in cluster_kubelet_configuration. If that variable has this value, "
+        "a run of site.yml has not reached all hosts: run it again."
     )
     for host, observation in state.answered.items():
         changed, _missing = _kubelet_drift(state, observation)

@@ -604,7 +604,7 @@ def _check_load_balancers(diagnosis: Examination) -> None:
         if wrong:
             evidence = f"HAProxy has servers that are dead or removed: {', '.join(wrong)}"
             diagnosis.report(
-                LOAD_BALANCER, host, evidence, "site.yml removes them. Until then, HAProxy does not use them."
+                LOAD_BALANCER, host, evidence, "The repair removes them. Until then, HAProxy does not use them."
             )
 
 

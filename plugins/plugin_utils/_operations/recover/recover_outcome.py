@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 
 from ..._state.findings import FAIL, UNKNOWN
 from .diagnosis import plan_repair
-from .recover import UNUSED_SNAPSHOT, Case, Recovery
+from .recover import DEAD, LOAD_BALANCER, UNUSED_SNAPSHOT, Case, Recovery
 from .request import Request
 
 
@@ -44,7 +44,10 @@ class Faults:
     @property
     def problems(self) -> list[Problem]:
         """Return the cases, which lead to the repair. Without any, return the findings."""
-        return [_as_problem(case) for case in self.cases] or list(self.findings)
+        has_dead_host = any(case.kind == DEAD and case.repaired for case in self.cases)
+        # The servers of a dead host on the load balancers are its effect, and no fault of their own.
+        causes = [case for case in self.cases if not (has_dead_host and case.kind == LOAD_BALANCER)]
+        return [_as_problem(case) for case in causes] or list(self.findings)
 
 
 def found_by(diagnosis: Recovery, waived_codes: Collection[str]) -> Faults:

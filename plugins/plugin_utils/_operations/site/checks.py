@@ -608,10 +608,19 @@ def _expired_keys(run: Run) -> ErrorsAndWarnings:
     ]
 
 
+def _has_dead_control_plane(run: Run) -> bool:
+    return any(
+        observation.nodes.get(name, {}).get("control_plane")
+        for observation in run.nodes.values()
+        for name in run.wanted.details.dead
+    )
+
+
 def _even_number(run: Run) -> ErrorsAndWarnings:
     """Warn of an even number of control planes with etcd, because the last member does not help."""
     count = len(run.wanted.control_plane)
-    if run.wanted.external_etcd or count % 2:
+    # A dead host is no choice of the user, and has its own message.
+    if run.wanted.external_etcd or count % 2 or _has_dead_control_plane(run):
         return [], []
     found = f"{count}, of which {(count - 1) // 2} can fail, as with {count - 1}"
     action = "Add or remove a control plane."

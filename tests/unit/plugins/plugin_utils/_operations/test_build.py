@@ -1000,6 +1000,13 @@ def test_even_number_of_control_planes_is_a_warning(count: int, warns: bool) -> 
     assert [problem.code for problem in made.warnings] == ["EtcdMemberCount"] * warns
 
 
+def test_even_number_is_no_warning_if_a_control_plane_is_dead():
+    cluster = SimulatedCluster(2, 0).converge()
+    cluster.nodes["cp3"] = dict(cluster.nodes["cp2"])
+    made = cluster.plan(details=Details(dead=frozenset(["cp3"])))
+    assert "an odd number" not in [problem.expected for problem in made.warnings]
+
+
 def test_even_number_is_no_warning_with_external_etcd() -> None:
     assert not SimulatedCluster(2, 0).plan(external_etcd=True).warnings
 

@@ -19,7 +19,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Mem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover, triage
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover, recover_outcome, triage
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build, site
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.findings import FAIL, Finding
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import (
@@ -550,6 +550,7 @@ def test_load_balancer_with_a_dead_server_is_reported() -> None:
     assert kinds(made) == {"cp1": recover.DEAD, "lb1": recover.LOAD_BALANCER, "lb2": recover.UNREACHABLE}
     assert "10.0.0.11" in next(case.evidence for case in made.cases if case.subject == "lb1")
     assert made.skipped_hosts == {"cp1", "lb2"}
+    assert sorted(error.host for error in recover_outcome.found_by(made, ()).problems) == ["cp1", "lb2"]
 
 
 def test_faulty_clocks_disks_and_certificates_are_reported() -> None:
