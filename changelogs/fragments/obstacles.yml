@@ -20,3 +20,5 @@ bugfixes:
   - remove_node.yml - the summary does not take a running node outside the inventory for one that is away.
   - recover.yml - the advised command for an interrupted restore has the path of the private key. Without it, that command was refused.
   - reboot.yml, upgrade.yml - a run that only uncordons the node of an interrupted one also spreads cluster DNS again.
+  - A restart of a control plane does not wait for two minutes for the API server of a dead one.
+  - upgrade.yml - the steps name the upgrade of CoreDNS and kube-proxy, and the restart of the container runtime.

@@ -125,7 +125,7 @@ def test_preview_finds_the_updates_that_the_run_installs():
         approval = f"cluster_approved_plan={preview.result['digest']}"
         succeed(reboot("--limit", "w1", "-e", "reboot_update=true", "-e", approval))
         assert worker.package("demo").version == "2"
-    assert re.search(r"w1 +updates of .*demo", preview.output), preview.output[-3000:]
+    assert [(step["subject"], step["action"]) for step in preview.result["steps"]] == [("w1", "update demo")]
 
 
 def test_mount_unit_passes_only_while_it_is_enabled():
