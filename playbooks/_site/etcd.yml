@@ -3,16 +3,12 @@
   hosts: etcd:&plan_prepare:!cluster_dead
   gather_facts: false
   any_errors_fatal: true
-  pre_tasks:
+  tasks:
     - name: Check that the run may go on
       ansible.builtin.import_tasks: tasks/gate.yml
-  roles:
-    - role: kubeadm.ha.etcd
-      etcd_authority: "{{ __site_plan.etcd.authority or '' }}"
-      etcd_hosts: "{{ __site_plan.hosts }}"
-      etcd_packages: [] # preflight has installed them
-      etcd_initial_cluster: "{{ __site_plan.etcd.initial_cluster if __site_plan.hosts[inventory_hostname].action == 'start' else '' }}"
-      etcd_endpoints: "{{ __site_plan.etcd.external.endpoints }}"
+
+    - name: Run etcd
+      ansible.builtin.import_tasks: tasks/etcd.yml
 
 - name: Create the etcd client certificate of the first control plane
   hosts: plan_etcd_client

@@ -108,12 +108,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Protect new files, turn off unused parts of the profile, and check the kubelet's certificate
-      kubeadm.ha.node_security:
-        approver: "{{ lookup('ansible.builtin.file', '../files/kubelet_approver.py', rstrip=false) if inventory_hostname in groups.control_plane else '' }}"
-        etcd_folder: "{{ cluster_plan_made.hosts[inventory_hostname].etcd_folder }}"
-        parts: "{{ cluster_plan_made.security.parts[inventory_hostname].after }}"
-        verify: true
+    - name: Finish applying the profile
+      ansible.builtin.import_tasks: tasks/finish_security.yml
 
 - name: Release images that the inventory no longer needs
   hosts: plan_old_images:!cluster_dead
@@ -179,16 +175,9 @@
   hosts: control_plane:workers:!cluster_dead
   gather_facts: false
   tasks:
-    - name: Verify the cluster from a control plane
-      ansible.builtin.include_role:
-        name: kubeadm.ha.cluster_verify
-        apply:
-          delegate_to: "{{ cluster_plan_made.api_host }}"
-      vars:
-        cluster_verify_nodes: "{{ cluster_plan_made.nodes }}"
-        cluster_verify_members: "{{ cluster_plan_made.members }}"
-        cluster_verify_external_etcd: "{{ cluster_plan_made.etcd.external }}"
-      run_once: true
+    - name: Verify the cluster
+      ansible.builtin.import_tasks: tasks/verify.yml
+      when: cluster_plan_made is defined # a replacement that continues has no such plan
 
 - name: Record the users
   hosts: plan_users:!cluster_dead
@@ -205,54 +194,31 @@
   hosts: plan_initialise:plan_join:plan_prepare:plan_node_endpoint:plan_node_address:restore_hosts:!cluster_dead:!cluster_kept
   gather_facts: false
   tasks:
-    - name: Run a probe pod on each node
-      ansible.builtin.include_tasks: ../_shared/tasks/probe.yml
-      vars:
-        __probe_node: "{{ cluster_plan_made.node_labels[inventory_hostname].name }}"
-        __probe:
-          api_host: "{{ cluster_plan_made.api_host }}"
-          nodes: "{{ ansible_play_batch | select('in', cluster_plan_made.node_labels) | map('extract', cluster_plan_made.node_labels, 'name') | list }}"
-          traffic: "{{ cluster_network | default('bridge', true) != 'none' }}" # the user may install one later
-      when: not ansible_check_mode and inventory_hostname in cluster_plan_made.node_labels
+    - name: Test the nodes
+      ansible.builtin.import_tasks: tasks/test_nodes.yml
 
 # Before the record, because the next run leaves the timer of a prepared host alone.
 - name: Schedule the renewal of certificates
   hosts: plan_renewal:!cluster_dead
   gather_facts: false
   tasks:
-    - name: Install or remove the timer for certificates
-      kubeadm.ha.certificate_timer:
-        schedule: "{{ cluster_plan_made.certificate_renewal }}"
-        etcd_hosts: "{{ groups.etcd | default([]) is truthy }}"
+    - name: Schedule the renewal
+      ansible.builtin.import_tasks: tasks/renewal_timer.yml
 
 - name: Record which hosts are prepared
   hosts: plan_prepare:plan_images:plan_control_plane_settings:plan_security_end:!cluster_dead:!cluster_kept # etcd's manifest is in the record
   gather_facts: false
   tasks:
-    - name: Record the settings and the state of each host
-      kubeadm.ha.internal.host_prepared:
-        settings: "{{ lookup('kubeadm.ha.host_settings', cluster_plan_check.collection) | string }}"
-        plan: "{{ cluster_plan_made.given }}"
-      vars:
-        ansible_pipelining: true # the settings have passwords
-      changed_when: false # the record is for the next run, and changes nothing on the host
+    - name: Record the preparation
+      ansible.builtin.import_tasks: tasks/record_preparation.yml
 
 - name: Schedule the backups
   hosts: plan_backup:!cluster_dead
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
   gather_facts: false
   tasks:
-    - name: Install or remove the timer for backups
-      ansible.builtin.import_role:
-        name: kubeadm.ha.snapshot
-        tasks_from: timer
-      vars:
-        snapshot_etcd_hosts: "{{ groups.etcd | default([]) | difference(groups.cluster_dead | default([])) | sort }}"
-        snapshot_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
-        __snapshot_addresses: "{{ cluster_plan_made.control_plane_addresses.values() | list }}"
-        __snapshot_lacks: "{{ cluster_plan_made.hosts[inventory_hostname].backup_lacks }}"
-        __snapshot_repair: "{{ cluster_plan_made.mode != 'build' }}"
-      ignore_errors: "{{ cluster_plan_made.mode != 'build' }}" # noqa: ignore-errors - a repair does not depend on backups
+    - name: Schedule the backups of this host
+      ansible.builtin.import_tasks: tasks/backup_timer.yml
 
 - name: Report a chart that has failed
   hosts: plan_charts

@@ -4,9 +4,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Link the certificate folders of kubespray and kubeadm
-      kubeadm.ha.internal.kubespray_node:
-        step: link
+    - name: Prepare the folder of certificates
+      ansible.builtin.import_tasks: tasks/kubespray_folder.yml
 
 - name: Copy the shared certificates to joining control planes, encrypted
   hosts: plan_receive
@@ -14,15 +13,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Copy the certificates
-      ansible.builtin.import_role:
-        name: kubeadm.ha.control_plane_join
-        tasks_from: certificates
-      vars:
-        control_plane_join_exporter: "{{ cluster_plan_made.api_host }}"
-        control_plane_join_ca_hash: "{{ cluster_plan_made.ca or '' }}"
-        control_plane_join_external_etcd: "{{ cluster_plan_made.etcd.external }}"
-        control_plane_join_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+    - name: Copy the shared certificates
+      ansible.builtin.import_tasks: tasks/shared_certificates.yml
 
 - name: Copy the files of the control plane to joining control planes, encrypted
   hosts: plan_copy_files
@@ -30,14 +22,8 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Copy the files of the control plane
-      ansible.builtin.import_role:
-        name: kubeadm.ha.control_plane_join
-        tasks_from: files
-      vars:
-        __control_plane_join_planned_files: "{{ cluster_plan_made.planned_files }}"
-        control_plane_join_exporter: "{{ cluster_plan_made.api_host }}"
-        control_plane_join_package_manager: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+    - name: Copy the files
+      ansible.builtin.import_tasks: tasks/control_plane_files.yml
 
 - name: Create credentials for the joining hosts
   hosts: plan_join
@@ -46,21 +32,8 @@
     - name: Check that the run may go on
       ansible.builtin.import_tasks: tasks/gate.yml
 
-    - name: Create the token, discovery hash and certificate key
-      kubeadm.ha.join_credentials:
-        control_plane: "{{ groups.plan_join_control_plane is defined }}"
-        upload_certificates: "{{ groups.plan_receive is not defined }}"
-      delegate_to: "{{ cluster_plan_made.api_host }}"
-      run_once: true
-      no_log: true # it returns the credentials
-      register: cluster_join_credentials
-      ignore_errors: true # the next task fails
-
-    - name: Fail with the cause, which no_log has hidden
-      ansible.builtin.fail:
-        msg: "{{ cluster_join_credentials.msg }}"
-      run_once: true
-      when: cluster_join_credentials is failed
+    - name: Create the credentials
+      ansible.builtin.import_tasks: tasks/create_credentials.yml
 
 # A repair or a restore brings back each host that can join.
 - name: Rehearse the joins on all hosts at once
@@ -94,81 +67,30 @@
   gather_facts: false
   strategy: ansible.builtin.free
   tasks:
-    - name: Join the node, and keep an error until the credentials are deleted
-      ignore_unreachable: true # otherwise, the run could end before it deletes the credentials
-      when: __site_join_refusals is falsy
-      block:
-        - name: Renew credentials that expire soon
-          kubeadm.ha.join_credentials:
-            token: "{{ cluster_join_credentials.token }}"
-            certificate_key: "{{ cluster_join_credentials.certificate_key | default(omit) }}"
-          delegate_to: "{{ cluster_plan_made.api_host }}"
-          no_log: true # its arguments are credentials
-          vars:
-            ansible_pipelining: true # otherwise Ansible writes them to a temporary file on the host
-          when: now(utc=true).strftime('%Y-%m-%dT%H:%M:%SZ') > cluster_join_credentials.renew_after | default('none')
-
-        - name: Join the node
-          ansible.builtin.import_tasks: tasks/join.yml
-
-        - name: Fail for a host that became unreachable
-          ansible.builtin.fail:
-            msg: >-
-              {{ inventory_hostname }}: connection: found no answer while the host joined, expected one [Unreachable].
-              Start the host, and run the same command again. It continues the join.
-          when: (control_plane_join_result | default(worker_join_result)).unreachable | default(false)
-      rescue:
-        - name: Keep the error of the join
-          ansible.builtin.set_fact:
-            cluster_join_failure: "{{ ansible_failed_result.msg }}"
+    - name: Join the node
+      ansible.builtin.import_tasks: tasks/try_to_join.yml
 
 - name: Delete the credentials
   hosts: plan_join
   gather_facts: false
   tasks:
-    - name: Delete the token and the uploaded certificates
-      kubeadm.ha.join_credentials:
-        state: absent
-        token_id: "{{ cluster_join_credentials.token_id | default(omit) }}"
-      delegate_to: "{{ cluster_plan_made.api_host }}"
-      run_once: true
-
-    - name: End the run if a rehearsal has failed
-      ansible.builtin.fail:
-        msg: "The run has stopped.\n{{ __site_join_refusals | join('\n') }}"
-      run_once: true
-      when: __site_join_refusals is truthy
-
-    - name: Fail if a join has failed
-      ansible.builtin.fail:
-        msg: "{{ cluster_join_failure }}"
-      when: cluster_join_failure is defined
+    - name: Delete the credentials, and report the errors of the joins
+      ansible.builtin.import_tasks: tasks/delete_credentials.yml
 
 - name: Configure the virtual IP on all control planes
   hosts: plan_kube_vip
   gather_facts: false
   serial: 1 # an image that fails on one host is not tried on the next
   tasks:
-    - name: Add the kube-vip pod
-      ansible.builtin.import_role:
-        name: kubeadm.ha.virtual_ip
-        tasks_from: kube_vip
-      vars:
-        virtual_ip_address: "{{ cluster_plan_made.virtual_ip.address }}/{{ cluster_plan_made.virtual_ip.prefix_length }}"
-        virtual_ip_hosts: "{{ cluster_plan_made.virtual_ip_hosts }}"
+    - name: Run kube-vip
+      ansible.builtin.import_tasks: tasks/kube_vip.yml
 
 - name: Set labels and taints of nodes
   hosts: plan_initialise:plan_join:plan_labels
   gather_facts: false
   tasks:
-    - name: Set the labels and taints from a control plane
-      ansible.builtin.include_role:
-        name: kubeadm.ha.node_labels
-        apply:
-          delegate_to: "{{ cluster_plan_made.api_host }}"
-      vars:
-        node_labels_nodes: "{{ ansible_play_hosts | map('extract', cluster_plan_made.node_labels) }}"
-      run_once: true
+    - name: Set the labels and taints
+      ansible.builtin.import_tasks: tasks/labels.yml
 
 - name: Uncordon nodes that an interrupted run left cordoned
   hosts: plan_uncordon
@@ -205,6 +127,5 @@
     - name: Check that the run may go on
       ansible.builtin.import_tasks: tasks/gate.yml
 
-    - name: Protect the etcd member
-      kubeadm.ha.etcd_protection:
-        restart: "{{ 'plan_etcd_restart' in group_names }}"
+    - name: Protect the member
+      ansible.builtin.import_tasks: tasks/etcd_protection.yml

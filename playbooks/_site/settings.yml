@@ -51,34 +51,24 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Install python3-cryptography
-      kubeadm.ha.host_packages:
-        name: python3-cryptography
-        use: "{{ cluster_plan_made.hosts[inventory_hostname].package_manager }}"
+    - name: Install the library
+      ansible.builtin.import_tasks: tasks/cryptography.yml
 
 - name: Begin to apply the security profile to the hosts
   hosts: plan_security
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Turn on parts of the profile, and protect etcd's data
-      kubeadm.ha.node_security:
-        parts: &during "{{ cluster_plan_made.security.parts[inventory_hostname].during }}"
-        <<: &security
-          approver: "{{ lookup('ansible.builtin.file', '../files/kubelet_approver.py', rstrip=false) if inventory_hostname in groups.control_plane else '' }}"
-          etcd_folder: "{{ cluster_plan_made.hosts[inventory_hostname].etcd_folder }}"
+    - name: Begin to apply the profile
+      ansible.builtin.import_tasks: tasks/begin_security.yml
 
 - name: Record the kubelets of a running cluster for the certificate approver
   hosts: plan_kubelet_names
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Record the names and addresses that kubelet certificates may have
-      kubeadm.ha.kubernetes_objects:
-        objects: "{{ cluster_plan_made.security.objects }}"
-      delegate_to: "{{ cluster_plan_made.api_host }}"
-      run_once: true
-      when: groups.plan_initialise is not defined
+    - name: Record the kubelets
+      ansible.builtin.import_tasks: tasks/kubelet_names.yml
 
 - name: Change the settings of kubelets before API servers verify them, one at a time
   hosts: plan_kubelet_settings:&plan_kubelets_first
@@ -119,10 +109,9 @@
   any_errors_fatal: true
   tasks:
     - name: Wait until the kubelet presents a certificate from the cluster's CA
-      kubeadm.ha.node_security:
-        <<: *security
-        parts: *during
-        verify: true
+      ansible.builtin.import_tasks: tasks/begin_security.yml
+      vars:
+        __site_verifies_kubelet: true
 
 - name: Give the control planes their encryption keys
   hosts: plan_encryption_keys

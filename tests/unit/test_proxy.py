@@ -41,7 +41,8 @@ def called(task: Task, folder: Path) -> Iterator[tuple[Task, Path]]:
         yield from ((child, folder) for child in task.get(key, ()))
     files = []
     for how in ("import", "include"):
-        if (name := task.get(f"ansible.builtin.{how}_tasks")) and "__hook_files" not in name:  # those are the user's
+        name = task.get(f"ansible.builtin.{how}_tasks")
+        if name and "__hook_files" not in name and "__turn.hooks" not in name:  # those are the user's
             files += [path for path in matching(folder, name) if path.name != "main.yml"]
     role = task.get("ansible.builtin.import_role") or task.get("ansible.builtin.include_role") or {}
     if name := role.get("name") or task.get("role"):

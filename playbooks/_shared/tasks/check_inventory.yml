@@ -5,7 +5,7 @@
     workers: "{{ cluster_plan_workers }}"
     load_balancers: "{{ cluster_plan_load_balancers }}"
     etcd: "{{ cluster_plan_etcd }}"
-    scope: "{{ ansible_play_hosts_all }}"
+    scope: "{{ __cluster_plan_scope | default(ansible_play_hosts_all) }}"
   delegate_to: localhost # a host's own connection variables can have undefined names
   run_once: true
   register: cluster_plan_check

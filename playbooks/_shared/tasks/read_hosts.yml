@@ -29,7 +29,7 @@
   loop: "{{ cluster_plan_check.outside }}"
   loop_control:
     break_when: # a run for workers needs only one working control plane
-      - ansible_play_hosts_all is subset(cluster_plan_workers)
+      - __cluster_plan_scope | default(ansible_play_hosts_all) is subset(cluster_plan_workers)
       - __cluster_plan_outside.api.answers | default(false)
       - __cluster_plan_outside.node_name in __cluster_plan_outside.api.nodes
   delegate_to: "{{ item }}"

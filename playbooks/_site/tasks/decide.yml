@@ -6,7 +6,7 @@
     workers: "{{ cluster_plan_workers }}"
     load_balancers: "{{ cluster_plan_load_balancers }}"
     etcd: "{{ cluster_plan_etcd }}"
-    scope: "{{ ansible_play_hosts_all }}"
+    scope: "{{ __cluster_plan_scope | default(ansible_play_hosts_all) }}"
     observation: __cluster_plan_observation
     looked_since: "{{ cluster_plan_check.checked_at }}"
     network_objects: "{{ cluster_plan_check.network_objects }}"

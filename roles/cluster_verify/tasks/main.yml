@@ -19,3 +19,4 @@
 - name: Print a summary
   ansible.builtin.debug:
     msg: "{{ lookup('ansible.builtin.template', 'summary.j2').splitlines() }}"
+  when: __cluster_verify_ends_run | default(true)

@@ -16,7 +16,7 @@
 - name: files | Encrypt the files of the control plane
   when:
     - not ansible_check_mode
-    - ansible_play_hosts | map('extract', hostvars, '__control_plane_join_lacks') | selectattr('diff') | list | length > 0
+    - ansible_play_batch | map('extract', hostvars, '__control_plane_join_lacks') | selectattr('diff') | list | length > 0
   block:
     - name: files | Install the package for decryption
       kubeadm.ha.host_packages:

@@ -31,6 +31,6 @@
 - name: Wait until all members of this run are healthy
   kubeadm.ha.etcd_member_info:
     endpoints: ["https://127.0.0.1:{{ etcd_client_port }}"]
-    wait_for: "{{ ansible_play_hosts | map('extract', etcd_hosts) | map(attribute='node_name') }}"
+    wait_for: "{{ ansible_play_batch | map('extract', etcd_hosts) | map(attribute='node_name') }}"
   when: not ansible_check_mode
   run_once: true

@@ -43,7 +43,7 @@ __snapshot_backup: "{{ cluster_backup if cluster_backup is defined and cluster_b
 __snapshot_is_off: >-
   {{ cluster_backup is defined and cluster_backup is not none and cluster_backup | string | lower in ['none', 'false', 'no', 'off', '0'] }}
 __snapshot_host_keys: >-
-  {{ ansible_play_hosts | map('extract', hostvars, '__snapshot_own_key') | map(attribute='public_key', default='') | select }}
+  {{ ansible_play_batch | map('extract', hostvars, '__snapshot_own_key') | map(attribute='public_key', default='') | select }}
 __snapshot_needs: "{{ ['python3-cryptography'] + (['curl'] if __snapshot_backup.s3 | default('') else []) }}"
 # Only what is missing, because curl conflicts with curl-minimal of the Red Hat family.
 __snapshot_packages: "{{ __snapshot_needs | intersect(__snapshot_lacks | default(__snapshot_needs)) }}"

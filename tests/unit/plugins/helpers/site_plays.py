@@ -17,7 +17,16 @@ PLAYBOOKS = ROOT / "playbooks"
 def plays():
     """Return them in their order."""
     imported = [entry["ansible.builtin.import_playbook"] for entry in _load(PLAYBOOKS / "site.yml")]
-    return [play for name in imported if name.startswith("_site/") for play in _load(PLAYBOOKS / name)]
+    found = [play for name in imported if name.startswith("_site/") for play in _load(PLAYBOOKS / name)]
+    return [{**play, "tasks": _with_imported(play.get("tasks", ()))} for play in found]
+
+
+def _with_imported(tasks):
+    expanded = []
+    for task in tasks:
+        name = task.get("ansible.builtin.import_tasks", "")
+        expanded += _load(PLAYBOOKS / "_site" / name) if name and "gate.yml" not in name else [task]
+    return expanded
 
 
 def _load(path):

@@ -1,0 +1,6 @@
+---
+- name: Prepare the pod network
+  ansible.builtin.import_role:
+    name: kubeadm.ha.cni
+  vars:
+    cni_node_name: "{{ __site_plan.hosts[inventory_hostname].node_name }}"
