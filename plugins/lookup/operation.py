@@ -16,7 +16,7 @@ options:
     description:
       - Instead, return these hosts of the run in the order of its plan, or the V(sizes) of its batches of workers.
     type: str
-    choices: [resumed, servers, workers, load_balancers, sizes, in_place, in_place_sizes]
+    choices: [resumed, hosts, servers, workers, load_balancers, sizes, in_place, in_place_sizes]
   note:
     description:
       - Instead, return the V(unmanaged_pods) that the plan lets drains delete, or whether it V(forces_drains).

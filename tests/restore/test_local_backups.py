@@ -14,11 +14,9 @@ HAND_OVER = f"""
 - hosts: cp1
   gather_facts: false
   tasks:
-    - add_host:
-        name: cp1
-        groups: remove_node_hand_over
-        remove_node_made: {{heir: cp3, role: control plane, rollback_snapshots: []}}
-- import_playbook: {ROOT}/playbooks/_remove_node/hand_over.yml
+    - import_tasks: {ROOT}/playbooks/_remove_node/tasks/hand_over.yml
+      vars:
+        __removal: {{heir: cp3, api_host: cp3, role: control plane, files_for_heir: []}}
 """
 
 

@@ -1,17 +1,11 @@
 ---
-# Copies the backup __backup, with the kind and the name that the module local_backup describes, to the host __heir.
-- name: Install the encryption library
-  kubeadm.ha.host_packages:
-    name: python3-cryptography
-  loop: ["{{ inventory_hostname }}", "{{ __heir }}"]
-  delegate_to: "{{ item }}"
-
+# Copies the backup __backup, with the kind and the name that the module local_backup describes, to the heir.
 - name: Get a key from the host that stays, if it needs the backup
   kubeadm.ha.internal.local_backup:
     step: key
     kind: "{{ __backup.kind }}"
     name: "{{ __backup.name }}"
-  delegate_to: "{{ __heir }}"
+  delegate_to: "{{ __removal.heir }}"
   register: __heir_key
 
 - name: Fetch the backup, encrypted for that host
@@ -29,5 +23,5 @@
     kind: "{{ __backup.kind }}"
     name: "{{ __backup.name }}"
     path: "{{ __backup_fetched.path | default('none in check mode') }}"
-  delegate_to: "{{ __heir }}"
+  delegate_to: "{{ __removal.heir }}"
   when: __heir_key.needed

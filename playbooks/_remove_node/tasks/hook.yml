@@ -5,7 +5,7 @@
   loop_control:
     loop_var: __hook
   vars:
-    __hook_files: "{{ remove_node_made.hooks }}"
-    hook_operation: remove_node
-    hook_node: "{{ remove_node_made.node }}"
-    hook_control_plane: "{{ groups.remove_node_api_host[0] }}"
+    __hook_files: "{{ __removal.hooks }}"
+    hook_operation: "{{ __removal_operation }}"
+    hook_node: "{{ __removal.node }}"
+    hook_control_plane: "{{ __removal.api_host }}"

@@ -1,20 +1,23 @@
 ---
-# After a failed drain, or if etcd keeps the member. The plays of cancel.yml then end the run.
-- name: Keep the error for the end of the run
+# After a failed drain, or if etcd keeps the member.
+- name: Keep the error
   ansible.builtin.set_fact:
-    remove_node_error: "{{ ansible_failed_result.msg }}"
-
-- name: Select the load balancers to restore
-  ansible.builtin.add_host:
-    name: "{{ item }}"
-    groups: remove_node_restore
-  loop: "{{ groups.remove_node_load_balancers | default([]) }}"
-  changed_when: false # only the inventory in memory changes
+    __removal_error: "{{ ansible_failed_result.results | default([ansible_failed_result]) | select('failed') | map(attribute='msg') | first }}"
 
 - name: Uncordon the node, unless it was cordoned before
   kubeadm.ha.node_drain:
-    name: "{{ remove_node_made.node }}"
+    name: "{{ __removal.node }}"
     state: schedulable
     owner: remove_node
-  when: remove_node_made.node | length > 0
+  delegate_to: "{{ __removal.api_host }}"
+  when: __removal.registered
   ignore_errors: true # noqa: ignore-errors - the load balancers are restored in any case
+
+- name: Restore the load balancers
+  ansible.builtin.import_tasks: servers.yml
+  vars:
+    __load_balancer_without: []
+
+- name: Report the error
+  ansible.builtin.fail:
+    msg: "{{ __removal_error }}"

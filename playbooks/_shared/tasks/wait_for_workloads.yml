@@ -4,7 +4,7 @@
   kubeadm.ha.cluster_health:
     endpoint: "{{ lookup('kubeadm.ha.endpoint') }}"
     workloads: "{{ __drain_before.workloads }}"
-    ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
+    ignored: "{{ __drain.ignored | default(cluster_kubeadm_ignore_preflight_errors | default([], true)) }}"
     timeout_seconds: "{{ __drain.seconds }}"
   delegate_to: "{{ __drain.api_host }}"
   run_once: true

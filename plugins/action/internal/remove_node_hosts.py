@@ -21,7 +21,9 @@ class ActionModule(PlanAction):
     OPTIONS = OPTIONS
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        inventory, request, observations = read(options, task_vars, self._templar)
-        hosts, refusals = hosts_to_observe(request, observations)
+        inventory, requests, observations = read(options, task_vars, self._templar)
+        hosts, refusals = hosts_to_observe(requests, observations)
         refuse(refusals)
-        return {"hosts": [node_info_options(inventory, host) for host in hosts]}
+        # The first control plane that answers has to show the workloads. The hosts after it need not.
+        questions = [{**node_info_options(inventory, host), "shows_workloads": not observations} for host in hosts]
+        return {"hosts": questions, "leaving": sorted(requests[0].leaving)}

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import run_notes
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import PlanAction, publish
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node.plan import plan
@@ -19,6 +20,11 @@ class ActionModule(PlanAction):
     OPTIONS = OPTIONS
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        inventory, request, observations = read(options, task_vars, self._templar)
+        inventory, requests, observations = read(options, task_vars, self._templar)
         read_hooks = partial(hooks.read, inventory, loader=self._loader)
-        return publish(plan(request, observations, read_hooks, check_mode=self._task.check_mode))
+        result = publish(plan(requests, observations, read_hooks, check_mode=self._task.check_mode))
+        if run_notes.current().get("operation") == "remove_node":
+            run_notes.write(run_notes.DRAIN_ORDER, hosts=result["order"])
+        elif requests[0].returns:
+            run_notes.add(reinstalled=result["order"])
+        return result

@@ -50,6 +50,17 @@ def damage(path: str, *, whole: bool = True) -> str:
     return ""
 
 
+def _space_for(size: int, disk_size: int) -> int:
+    """A defragmentation and a restore write another copy of the database."""
+    return size + stream.with_reserve(size) + min(int(disk_size * _RESERVED_SHARE), _LARGEST_RESERVE)
+
+
+def has_room_for_one_like(path: str) -> bool:
+    """Return whether one more backup of the same size fits, without the deletion of another one."""
+    disk = shutil.disk_usage(installed.LOCAL)
+    return disk.free >= _space_for(os.path.getsize(f"{installed.LOCAL}/{path}"), disk.total)
+
+
 def make_room(size: int) -> None:
     """Make sure that a new backup of this size leaves enough space to etcd and the kubelet.
 
@@ -61,8 +72,7 @@ def make_room(size: int) -> None:
     folder = stores.Folder(installed.LOCAL)
     folder.create()
     disk = shutil.disk_usage(folder.name)
-    # A defragmentation and a restore write another copy of the database.
-    needed = size + stream.with_reserve(size) + min(int(disk.total * _RESERVED_SHARE), _LARGEST_RESERVE)
+    needed = _space_for(size, disk.total)
     sizes = {path: os.path.getsize(f"{folder.name}/{path}") for path in installed.local_backups()[:-1]}
     if disk.free + sum(sizes.values()) < needed:
         found, expected = f"{disk.free >> 20} MiB", f"{needed >> 20} MiB, so that a backup leaves enough to etcd"

@@ -49,13 +49,16 @@ class TimerBackup(Transfer):
         self.name, self.path = name, f"{installed.LOCAL}/{name}"
 
     def is_needed(self) -> bool:
-        """An older backup than its own could only fill the disk, or take the place of newer ones."""
+        """A backup is needed if it is the newest one, or if it lets the host go back further and fits on its disk."""
         own = installed.local_backups()
         if self.name in own:
             return False
         (offered,) = catalog.parse([self.name])
-        newer = [backup for backup in catalog.of_line(own, offered.cluster, offered.line) if backup > offered]
-        return all(local.damage(backup.path) for backup in newer)
+        of_line = catalog.of_line(own, offered.cluster, offered.line)
+        newer = [backup for backup in of_line if backup > offered]
+        if all(local.damage(backup.path) for backup in newer):
+            return True
+        return newer == of_line and local.has_room_for_one_like(newer[0].path)
 
     def public_key(self) -> str:
         return local.public_key()
@@ -67,10 +70,10 @@ class TimerBackup(Transfer):
         local.receive(self.name, copy)
 
 
-class UpgradeSnapshot(Transfer):
-    """The snapshot for the rollback of an upgrade. The receiver decrypts it, with a key that it uses only once."""
+class PlainFile(Transfer):
+    """A file that is not encrypted on a disk. The receiver decrypts the copy, with a key that it uses only once."""
 
-    description = "the snapshot of an upgrade, 0600"
+    description = "a file, 0600"
 
     def __init__(self, path: str) -> None:
         self.path = path

@@ -148,6 +148,15 @@ class Look:
         """The same with these endpoints only."""
         return replace(self, answers={url: answer for url, answer in self.answers.items() if url in endpoints})
 
+    def without(self, member_id: str) -> Look:
+        """The same after the removal of this member."""
+        answers = {
+            url: replace(answer, members=tuple(member for member in answer.members if member[0] != member_id))
+            for url, answer in self.answers.items()
+            if answer.member != member_id
+        }
+        return replace(self, answers=answers)
+
     @property
     def holds(self) -> bool:
         """The host has valid client files."""

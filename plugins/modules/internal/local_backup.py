@@ -33,9 +33,9 @@ options:
   kind:
     description:
       - V(timer) is a local backup, which is encrypted for a key that never leaves its host.
-      - V(upgrade) is the snapshot for the rollback of an upgrade, which is not encrypted.
+      - V(file) is not encrypted on the disk, such as the snapshot of an upgrade, or the key of etcd's CA.
     type: str
-    choices: [timer, upgrade]
+    choices: [timer, file]
     default: timer
   name:
     description:
@@ -85,14 +85,14 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed
-from ansible_collections.kubeadm.ha.plugins.module_utils._backup.transfer import TimerBackup, Transfer, UpgradeSnapshot
+from ansible_collections.kubeadm.ha.plugins.module_utils._backup.transfer import PlainFile, TimerBackup, Transfer
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import stream
 
-KINDS = {"timer": TimerBackup, "upgrade": UpgradeSnapshot}
+KINDS = {"timer": TimerBackup, "file": PlainFile}
 
 
 def key(module: AnsibleModule, transfer: Transfer) -> dict[str, Any]:
@@ -102,7 +102,7 @@ def key(module: AnsibleModule, transfer: Transfer) -> dict[str, Any]:
     has_key = is_timer and os.path.exists(installed.KEY)
     is_known = not module.check_mode or (has_key and not age.IMPORT_ERROR)
     result = {"changed": False, "needed": True, "public_key": transfer.public_key() if is_known else ""}
-    if is_timer and not has_key:  # the key for the snapshot of an upgrade does not stay on the host
+    if is_timer and not has_key:  # the key for a plain file does not stay on the host
         return {**result, "changed": True, "diff": difference(installed.KEY, "", "a new key")}
     return result
 

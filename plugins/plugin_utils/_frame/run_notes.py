@@ -72,6 +72,9 @@ class RunNotes(TypedDict, total=False):
         writes: by host, the fields of the ``Writes`` of its steps, from the same function.
         unmanaged_pods: the pods without a controller that the drains delete, from the action ``drain_plan``.
         forces_drains: whether the inventory lets drains delete each such pod, from the same action.
+        lost_data: the local volumes whose data a replacement deletes without the inventory's consent, from that action.
+        reinstalled: the hosts that replace.yml is reinstalling, so that they lose the lease file. The action
+            ``remove_node_plan`` writes it.
         digest: the digest of the plan, from the step ``approve``.
         cluster_id: the ID of the cluster, from the step ``approve`` or ``report``.
         unfinished: the names of the work that earlier runs have not finished, from the same steps.
@@ -99,6 +102,8 @@ class RunNotes(TypedDict, total=False):
     writes: dict[str, dict[str, Any]]
     unmanaged_pods: list[str]
     forces_drains: bool
+    lost_data: list[str]
+    reinstalled: list[str]
     digest: str
     cluster_id: str
     unfinished: list[str]

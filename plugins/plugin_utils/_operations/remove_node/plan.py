@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, report
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, listed, report
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -27,57 +28,90 @@ ReadHooks = Callable[[Collection[str]], tuple[dict[str, dict[str, str]], list[Pr
 """``hooks.read`` for the inventory. Only the plan knows whether the hooks of the host run, and so have to be valid."""
 
 
-def hosts_to_observe(request: Request, observations: Observations) -> tuple[list[str], list[Problem]]:
+def hosts_to_observe(requests: Sequence[Request], observations: Observations) -> tuple[list[str], list[Problem]]:
     """Return whom to ask next, or refusals. The control planes come first, because they show which hosts are alive."""
     if not observations:
-        hosts = remove_node.api_hosts(request)
-        return hosts, [] if hosts else [remove_node.last_control_plane(request.name)]
-    located = _locate(request, observations)
-    if isinstance(located, Problem):
-        return [], [located]
-    return remove_node.look_at(request, observations, *located), []
+        hosts = remove_node.api_hosts(requests[0])
+        return hosts, [] if hosts else [remove_node.last_control_plane(_title(requests))]
+    api_host, targets, refusals = _locate(requests, observations)
+    needed = {host for target in targets for host in remove_node.look_at(requests[0], observations, api_host, target)}
+    return sorted(needed), refusals
 
 
-def plan(request: Request, observations: Observations, read_hooks: ReadHooks, *, check_mode: bool = False) -> Plan:
-    """Plan the removal, with the state of all ``hosts_to_observe``."""
-    located = _locate(request, observations)
-    if isinstance(located, Problem):
-        return Plan(refusals=[located])
-    api_host, target = located
-    removal = remove_node.decide(request, observations, api_host, target)
+def plan(
+    requests: Sequence[Request], observations: Observations, read_hooks: ReadHooks, *, check_mode: bool = False
+) -> Plan:
+    """Plan the removals, one for each request, with the state of all ``hosts_to_observe``."""
+    api_host, targets, refusals = _locate(requests, observations)
+    if refusals:
+        return Plan(refusals=refusals)
+    request = requests[0]
+    removals, refusals = _one_after_the_other(request, observations, api_host, targets)
 
-    hook_files, invalid_hooks = read_hooks([target.host] if removal.resets and target.registered else [])
-    node_names = {target.host: target.node} if removal.resets else {}
-    steps = _steps(request, removal, runs_hooks=target.host in hook_files and not check_mode)
-    return Plan(
-        steps=steps,
-        text=_text(removal),
-        refusals=[
-            *removal.refusals,
-            *invalid_hooks,
-            *drain_order.without_file(observations[api_host], node_names, hook_files),
-            *last_timer.problems(request.backup_kind, target.host, observations),
-        ],
-        values={
+    node_names = {removal.target.host: removal.target.node for removal in removals if removal.resets}
+    with_hooks = [removal.target.host for removal in removals if removal.resets and removal.target.registered]
+    hook_files, invalid_hooks = read_hooks(with_hooks)
+    refusals += invalid_hooks + drain_order.without_file(observations[api_host], node_names, hook_files)
+
+    steps = [step for removal in removals for step in _steps(request, removal)]
+    drained = {removal.target.title: removal.target.node for removal in removals if removal.drains}
+    by_title = {
+        removal.target.title: {
             **_values(request, removal),
-            "steps": _descriptions(steps),
-            "hooks": hook_files.get(target.host, {}),
+            "node_names": drained,
+            "hooks": {} if check_mode else hook_files.get(removal.target.host, {}),
             "summary": _summary(removal, check_mode=check_mode),
+        }
+        for removal in removals
+    }
+    return Plan(
+        steps=[*steps, Step("", [api_host], "remove_node_api_host")],
+        text="\n".join(map(_text, removals)),
+        refusals=refusals,
+        values={
+            "cluster_id": pki.cluster_id(removals[0].ca),
+            "api_host": api_host,
+            "order": list(by_title),
+            "removals": by_title,
+            "registered": [removal.target.node for removal in removals if removal.target.registered],
         },
     )
 
 
-def _locate(request: Request, observations: Observations) -> tuple[str, Target] | Problem:
-    """Return the control plane whose API server the run uses, and what the run removes."""
-    api_host = remove_node.choose_api_host(observations, request)
+def _title(requests: Sequence[Request]) -> str:
+    return listed([request.name for request in requests])
+
+
+def _locate(requests: Sequence[Request], observations: Observations) -> tuple[str, list[Target], list[Problem]]:
+    """Return the control plane whose API server the run uses, what the run removes in this order, and refusals."""
+    api_host = remove_node.choose_api_host(observations, requests[0])
     if not api_host:
-        return conflicts.no_api_server(remove_node.api_hosts(request))
-    target = remove_node.locate(request, observations, api_host)
-    return target if isinstance(target, Problem) else (api_host, target)
+        return "", [], [conflicts.no_api_server(remove_node.api_hosts(requests[0]))]
+    found = [remove_node.locate(request, observations, api_host) for request in requests]
+    if problems := [problem for problem in found if isinstance(problem, Problem)]:
+        return api_host, [], problems
+    by_node = {target.node: target for target in found if isinstance(target, Target)}
+    # A dead member counts towards the quorum until it is removed, and a drain would wait for a dead node.
+    return api_host, sorted(by_node.values(), key=lambda target: target.lives), []
 
 
-def _steps(request: Request, removal: Removal, *, runs_hooks: bool) -> list[Step]:
-    """Return the steps in the order of the playbook. The approval for the node covers all of them."""
+def _one_after_the_other(
+    request: Request, observations: Observations, api_host: str, targets: Sequence[Target]
+) -> tuple[list[Removal], list[Problem]]:
+    """Decide each removal for the cluster that the earlier ones leave. Also return all refusals."""
+    names = {name.lower() for target in targets for name in (target.host, target.node)}
+    request = replace(request, leaving=request.leaving | names)
+    removals, refusals = [], []
+    for target in targets:
+        removal = remove_node.decide(request, observations, api_host, target)
+        removals.append(removal)
+        refusals += removal.refusals + last_timer.problems(request.backup_kind, target.host, observations)
+        request, observations = remove_node.afterwards(request, observations, removal)
+    return removals, refusals
+
+
+def _steps(request: Request, removal: Removal) -> list[Step]:
+    """Return the steps in the order of playbooks/_remove_node/tasks/remove.yml. The node's approval covers them."""
     target = removal.target
     host, api_host, heir, node = target.host, removal.api_host, removal.heir, f"node {target.node}"
 
@@ -92,27 +126,24 @@ def _steps(request: Request, removal: Removal, *, runs_hooks: bool) -> list[Step
     drain = f"drain it within {request.drain_seconds} s, or keep it"
     reset = "reset it and its load balancer" if removal.balances else "reset it"
     delete_data = "delete its local backups, and its snapshots and copies of etcd"
-    copy_backup = f"copy the newest local backup from {host}, unless this host has a newer one"
     return [
-        *(
-            step(f"copy {path} from {host}", [host], "remove_node_hand_over", of=heir)
-            for path in removal.rollback_snapshots
-        ),
-        step(copy_backup, [host], "remove_node_hand_over", of=heir, when=removal.has_local_backup),
-        step("", [host], "remove_node_before_drain", when=runs_hooks and removal.begins),
-        step(f"remove the server {target.title}", removal.balancers, "remove_node_load_balancers"),
-        step(drain, [api_host], "remove_node_drain", of=node, when=removal.drains),
+        *(step(f"copy {path} from {host}", [heir]) for path in _files_for_heir(removal)),
+        step(f"copy the local backups that it lacks from {host}", [heir], when=removal.has_local_backup),
+        step(f"remove the server {target.title}", removal.balancers),
+        step(drain, [api_host], of=node, when=removal.drains),
         # If the member has already gone, the run only makes sure that no API server still has it.
-        step(use_staying if target.there else "", removal.followers, "remove_node_etcd_endpoints"),
-        step(f"remove it: {quorum}", [api_host], "remove_node_member", of=member, when=target.member),
-        step(reset, [host], "remove_node_reset", when=removal.resets),
+        step(use_staying, removal.followers, when=target.there),
+        step(f"remove it: {quorum}", [api_host], of=member, when=target.member),
+        step(reset, [host], when=removal.resets),
         step(delete_data, [host], when=removal.resets and target.role != remove_node.WORKER),
         step(_no_reset(target), [target.title], when=target.there and not removal.resets),
         step("", [host], DEAD, when=host and not removal.resets),  # so that no play contacts it
-        step("", [host], "remove_node_after_node", when=runs_hooks),
-        step("delete it", [api_host], "remove_node_delete", of=node, when=target.registered),
-        step("", [api_host], "remove_node_api_host"),  # it verifies the cluster
+        step("delete it", [api_host], of=node, when=target.registered),
     ]
+
+
+def _files_for_heir(removal: Removal) -> list[str]:
+    return [*removal.rollback_snapshots, *([str(pki.ETCD_CA.private)] if removal.has_etcd_ca_key else [])]
 
 
 def _no_reset(target: Target) -> str:
@@ -172,19 +203,24 @@ def _values(request: Request, removal: Removal) -> dict[str, Any]:
         "host": target.host,
         "node": target.node,
         "role": target.role,
-        "there": target.there,
-        "contacted": removal.resets,
+        "api_host": removal.api_host,
+        "registered": target.registered,
+        "begins": removal.begins,
+        "drains": removal.drains,
+        "resets": removal.resets,
         "endpoint": request.endpoint,
-        "backends": removal.backends,
-        "backends_before": removal.backends_before,
+        "balancers": removal.balancers,
+        "servers": sorted({*removal.backends_before.values()} - {*removal.backends.values()}),
         "balances": removal.balances,
         "heir": removal.heir,
-        "rollback_snapshots": removal.rollback_snapshots,
+        "files_for_heir": _files_for_heir(removal),
+        "followers": removal.followers,
         "etcd_member": {"id": target.member.id, **removal.etcd} if target.member else {},
+        "least_voters": request.least_voters,
         "etcd_endpoints": removal.endpoints,
         "external_etcd": removal.external,
         "nodes": removal.nodes,
         "members": removal.members,
         "afterwards": removal.afterwards,
-        "warnings_found": [str(problem) for problem in removal.warnings],
+        "steps": _descriptions(_steps(request, removal)),
     }

@@ -62,7 +62,7 @@ class Request:
     """The user's request, and the inventory.
 
     Attributes:
-        name: the host or node to remove.
+        name: the host or node to remove next.
         hosts: hosts of the inventory by name.
         endpoint: ``host:port`` at which all nodes reach the API.
         external_etcd: etcd does not run on the control planes.
@@ -72,6 +72,8 @@ class Request:
         drain_seconds: timeout for draining the node.
         backup_kind: where the inventory stores backups. See ``backup_settings.kind``.
         wanted: for the checks of the health report; None to leave them out.
+        leaving: in lower case, the names of all hosts and nodes that the run removes.
+        returns: the host comes back at its address, so load balancers and API servers keep it in their lists.
     """
 
     name: str
@@ -84,6 +86,16 @@ class Request:
     drain_seconds: int = 300
     backup_kind: str = ""
     wanted: Wanted | None = None
+    leaving: frozenset[str] = frozenset()
+    returns: bool = False
+
+    def leaves(self, *names: str) -> bool:
+        """Whether the run removes a host or a node with one of these names."""
+        return any(name.lower() in self.leaving or name.lower() == self.name.lower() for name in names if name)
+
+    def staying(self, group: str) -> list[str]:
+        """The hosts of a group that the run does not remove, sorted."""
+        return [host for host in self.group(group) if not self.leaves(host, self.hosts[host].node_name)]
 
     def group(self, name: str) -> list[str]:
         """The hosts of a group, sorted."""
@@ -146,7 +158,8 @@ class Removal:
         resets: reset the host.
         heir: the host that gets the backups of the target before its reset; empty if there are none.
         rollback_snapshots: the paths of the snapshots of upgrades that the heir gets.
-        has_local_backup: the heir also gets the newest local backup.
+        has_local_backup: the heir also gets the local backups that it lacks.
+        has_etcd_ca_key: the heir also gets the key of etcd's CA, which no other etcd host has.
         followers: control planes whose API servers need new etcd endpoints.
         endpoints: the remaining etcd endpoints.
         etcd: options of ``etcd_member`` with which ``api_host`` reaches etcd.
@@ -172,6 +185,7 @@ class Removal:
     heir: str = ""
     rollback_snapshots: list[str] = field(default_factory=list)
     has_local_backup: bool = False
+    has_etcd_ca_key: bool = False
     followers: list[str] = field(default_factory=list)
     endpoints: list[str] = field(default_factory=list)
     etcd: dict[str, Any] = field(default_factory=dict)
@@ -183,13 +197,8 @@ class Removal:
 
 
 def api_hosts(request: Request) -> list[str]:
-    """The control planes whose API servers the run may use: all except the target, which may be off."""
-    name = request.name.lower()
-    return [
-        host
-        for host in request.group("control_plane")
-        if name not in (host.lower(), request.hosts[host].node_name.lower()) and not request.hosts[host].is_dead
-    ]
+    """The control planes whose API servers the run may use: all except the targets, which may be off."""
+    return [host for host in request.staying("control_plane") if not request.hosts[host].is_dead]
 
 
 def last_control_plane(title: str) -> Problem:
@@ -213,7 +222,7 @@ def choose_api_host(looks: Mapping[str, Observation | None], request: Request) -
         and look.api_answers
         and look.node_name in look.nodes
         # Only the observation may show that this host is the target.
-        and look.node_name != request.name.lower()
+        and not request.leaves(look.node_name)
     )
     return min(able, default=None)
 
@@ -400,7 +409,10 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
     if target.role == CONTROL_PLANE and not others:
         removal.refusals.append(last_control_plane(target.title))
     removal.refusals += _replaced_by_restore(request, looks, api_host) or _check_quorum(request, target, members)
-    removal.refusals += _other_machine(removal, reached, source) + _last_keys(request, target, reached, looks)
+    _plan_hand_over(removal, request, looks)
+    removal.refusals += _other_machine(removal, reached, source)
+    if not removal.has_etcd_ca_key:
+        removal.refusals += _last_keys(request, target, reached, looks)
     if removal.drains and request.wanted:
         drains = rolling.Rolling()
         rolling.check_budgets(drains, source, [target.node], request.wanted.needs)
@@ -410,10 +422,9 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
         removal.warnings += drains.warnings
         hooks = open_hooks(source)
         is_past_hook = hooks.pop(target.node, None) == ("remove_node", "after_node")
-        removal.begins = not (is_past_hook and source.nodes[target.node].get("drained"))
+        removal.begins = not ((is_past_hook or request.returns) and source.nodes[target.node].get("drained"))
         removal.refusals += [open_hook(name, *one) for name, one in hooks.items()]
     _check_endpoint(removal, request, source)
-    _plan_hand_over(removal, request, looks)
     _plan_load_balancers(removal, request, source, looks)
     removal.staying = [one for one in members if target.member is None or one.id != target.member.id]
     _plan_etcd_endpoints(removal, request, source)
@@ -429,6 +440,22 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
     _warn(removal)
     _describe_follow_up(removal, request, reached)
     return removal
+
+
+def afterwards(
+    request: Request, looks: Mapping[str, Observation | None], removal: Removal
+) -> tuple[Request, dict[str, Observation | None]]:
+    """Return the inventory and the cluster as the next removal of the same run finds them."""
+    target, source = removal.target, _source(removal.api_host, looks)
+    nodes = {name: node for name, node in source.nodes.items() if name != target.node}
+    source = replace(source, nodes=nodes)
+    if target.member and source.external_etcd and request.external_etcd:
+        source = replace(source, external_etcd=source.external_etcd.without(target.member.id))
+    elif not request.external_etcd:
+        source = replace(source, members=tuple(removal.staying))
+    hosts = {host: listed for host, listed in request.hosts.items() if host != target.host}
+    others = {host: look for host, look in looks.items() if host != target.host}
+    return replace(request, hosts=hosts), {**others, removal.api_host: source}
 
 
 def _replaced_by_restore(request: Request, looks: Mapping[str, Observation | None], api_host: str) -> list[Problem]:
@@ -500,7 +527,7 @@ def _last_keys(
         return []
     keys = _keys_of(reached) & {*_keys(request)} if target.role == CONTROL_PLANE else _keys_of(reached)
     group = "control_plane" if target.role == CONTROL_PLANE else "etcd"
-    others = [look for host in request.group(group) if host != target.host and (look := looks.get(host))]
+    others = [look for host in request.staying(group) if host != target.host and (look := looks.get(host))]
     kept = {path for look in others for path in _keys_of(look)}
     return [
         Problem(
@@ -537,7 +564,7 @@ def _check_endpoint(removal: Removal, request: Request, source: Observation) -> 
 
 
 def _plan_hand_over(removal: Removal, request: Request, looks: Mapping[str, Observation | None]) -> None:
-    """The reset deletes all snapshots of the host. The cluster goes on, and may need the newest ones."""
+    """The reset deletes all snapshots and keys of the host. The cluster goes on, and may need them."""
     target = removal.target
     reached = looks.get(target.host)
     if not removal.resets or reached is None:
@@ -547,11 +574,18 @@ def _plan_hand_over(removal: Removal, request: Request, looks: Mapping[str, Obse
     by_version = {upgrade_snapshots.version_of(path, cluster_id): path for path in reached.etcd.snapshots}
     removal.rollback_snapshots = sorted(path for version, path in by_version.items() if version)
     removal.has_local_backup = bool(reached.backup.get("local"))
-    if not removal.rollback_snapshots and not removal.has_local_backup:
+    others = [host for host in request.staying("etcd") if host != target.host and _is_etcd_host(looks.get(host))]
+    if target.role == ETCD_HOST and others:
+        removal.has_etcd_ca_key = bool(_last_keys(request, target, reached, looks))
+    if not removal.rollback_snapshots and not removal.has_local_backup and not removal.has_etcd_ca_key:
         return
     # A restore reads an unencrypted snapshot on a host with a member.
-    others = [host for host in request.group("etcd") if host != target.host and looks.get(host)]
     removal.heir = others[0] if target.role == ETCD_HOST and others else removal.api_host
+
+
+def _is_etcd_host(look: Observation | None) -> bool:
+    """A host of the group may not have joined yet."""
+    return look is not None and pki.ETCD_CA.public in look.files
 
 
 def _plan_load_balancers(
@@ -559,7 +593,7 @@ def _plan_load_balancers(
 ) -> None:
     target = removal.target
     removal.balances = removal.resets and "load_balancers" in request.hosts[target.host].groups
-    if target.role != CONTROL_PLANE:
+    if target.role != CONTROL_PLANE or request.returns:
         return
     removal.backends_before = _backends(request, source, looks)
     gone = {target.host, target.node} - {""}
@@ -610,7 +644,7 @@ def _plan_etcd_endpoints(removal: Removal, request: Request, source: Observation
     healthy = sorted({url for one in removal.staying if one.healthy for url in one.client_urls})
     authority, certificate, key = pki.ETCD_CLIENT_FILES
     removal.etcd = {"endpoints": healthy, "ca_file": authority, "cert_file": certificate, "key_file": key}
-    if target.role != ETCD_HOST:
+    if target.role != ETCD_HOST or request.returns:
         return
     for host in request.group("control_plane"):
         if _is_ready(request, host, source) and not request.hosts[host].is_dead:

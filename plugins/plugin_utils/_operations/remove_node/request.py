@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible.template import Templar
@@ -17,15 +18,21 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external a
 from ..._frame import backup_settings
 from ..._frame.action import input_problems, observation, refuse, refuse_self_hosted, wanted_of
 from ..._frame.records import DEAD
-from ..._input import virtual_ip
+from ..._input import name_lists, virtual_ip
 from ..._input.inventory import Inventory
 from .plan import Observations
 from .remove_node import Host, Request
 
-OPTIONS: Mapping[str, Any] = {
-    "name": {"type": "str", "required": True},
+_REQUEST = {
+    "names": {"type": "raw"},
     "least_voters": {"type": "int", "default": 2},
     "drain_timeout_seconds": {"type": "int", "default": 300},
+    # For replace.yml: whether the hosts come back, and which hosts have left earlier in its run.
+    "returning": {"type": "bool", "default": False},
+    "without": {"type": "list", "elements": "str", "default": []},
+}
+OPTIONS: Mapping[str, Any] = {
+    "request": {"type": "dict", "required": True, "options": _REQUEST},
     # The results of node_info so far, each with its ``node_info_options`` as ``item``.
     "observed": {"type": "list", "elements": "dict", "default": []},
 }
@@ -39,34 +46,42 @@ _NODE_INFO_VARIABLES = {
 
 def read(
     options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Templar
-) -> tuple[Inventory, Request, Observations]:
-    """Return the inventory, the user's request, and the state of the hosts that were asked.
+) -> tuple[Inventory, list[Request], Observations]:
+    """Return the inventory, the user's request for each name, and the state of the hosts that were asked.
 
     Raises:
         AnsibleActionFail: a variable is invalid, or the control plane is self-hosted.
     """
-    groups = task_vars["groups"]
+    groups, asked = task_vars["groups"], options["request"]
     inventory = Inventory.of_groups(groups.get("control_plane", []), task_vars, templar)
-    refuse([*input_problems(inventory, first=False), *_invalid_options(options)])
+    names = name_lists.split(asked["names"])
+    refuse([*input_problems(inventory, first=False), *_invalid_options(names, asked)])
     cluster = inventory.cluster
     request = Request(
-        name=options["name"],
-        hosts={name: _host(inventory, name, is_dead=name in groups.get(DEAD, ())) for name in groups["all"]},
+        name=names[0],
+        hosts={
+            name: _host(inventory, name, is_dead=name in groups.get(DEAD, ()))
+            for name in groups["all"]
+            if name not in asked["without"]
+        },
         endpoint=cluster["cluster_control_plane_endpoint"],
         external_etcd=cluster["cluster_etcd_topology"] == "external",
         foreign_etcd=external_etcd.described(cluster),
         virtual_ip=virtual_ip.of(cluster),
-        least_voters=options["least_voters"],
-        drain_seconds=options["drain_timeout_seconds"],
+        least_voters=asked["least_voters"],
+        drain_seconds=asked["drain_timeout_seconds"],
         backup_kind=backup_settings.kind(inventory),
         wanted=wanted_of({"scope": inventory.scope, "network_objects": []}, inventory),
+        leaving=frozenset(name.lower() for name in names),
+        returns=asked["returning"],
     )
     refuse_self_hosted(options["observed"])
-    return inventory, request, {result["item"]["host"]: observation(result) for result in options["observed"]}
+    observations = {result["item"]["host"]: observation(result) for result in options["observed"]}
+    return inventory, [replace(request, name=name) for name in names], observations
 
 
-def _invalid_options(options: Mapping[str, Any]) -> Iterator[Problem]:
-    if not options["name"].strip():
+def _invalid_options(names: list[str], options: Mapping[str, Any]) -> Iterator[Problem]:
+    if not names:
         expected, action = "a host of the inventory, or a node", "Set it: -e remove_node_name=NAME."
         yield Problem(CLUSTER, "remove_node_name", "nothing", expected, action, "MissingVariable")
     for option in ("least_voters", "drain_timeout_seconds"):

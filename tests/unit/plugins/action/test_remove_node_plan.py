@@ -14,7 +14,8 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.remove_node
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 
 CLUSTER = {"cluster_kubernetes_version": "1.20.2", "cluster_control_plane_endpoint": "192.0.2.10:6443"}
-OPTIONS = {"name": "w1", "least_voters": 2, "drain_timeout_seconds": 300, "observed": []}
+REQUEST = {"names": "w1", "least_voters": 2, "drain_timeout_seconds": 300, "returning": False, "without": []}
+OPTIONS = {"request": REQUEST, "observed": []}
 
 
 def variables_of(**hosts: dict[str, Any]) -> dict[str, Any]:
@@ -28,11 +29,18 @@ def test_hosts_of_the_inventory() -> None:
     variables = variables_of(
         w1={"cluster_node_name": "rack-7", "ansible_host": "192.0.2.31"}, cp2={"ansible_host": "cp2.example"}
     )
-    _inventory, request, _observations = read(OPTIONS, variables, Templar(None))
+    _inventory, (request,), _observations = read(OPTIONS, variables, Templar(None))
     worker = request.hosts["w1"]
     assert (worker.groups, worker.node_name, worker.addresses) == ({"workers"}, "rack-7", {"192.0.2.31"})
     assert request.hosts["cp2"].addresses == frozenset()
     assert request.group("control_plane") == ["cp1", "cp2"]
+
+
+@pytest.mark.parametrize("names", ["w1,cp2", " w1, cp2\n", "w1 cp2 w1", ["w1", "cp2"], ["w1,cp2", None]])
+def test_several_names_as_people_type_them(names) -> None:
+    options = {**OPTIONS, "request": {**REQUEST, "names": names}}
+    _inventory, requests, _observations = read(options, variables_of(), Templar(None))
+    assert [request.name for request in requests] == ["w1", "cp2"]
 
 
 def test_missing_endpoint_is_an_error() -> None:
@@ -68,4 +76,4 @@ def test_options_for_node_info() -> None:
 def test_all_invalid_options_are_named_at_once() -> None:
     errors = r"(?s)remove_node_least_voters: found 0, expected at least 1.*remove_node_name: found nothing"
     with pytest.raises(AnsibleActionFail, match=errors):
-        read({**OPTIONS, "name": " ", "least_voters": 0}, variables_of(), Templar(None))
+        read({**OPTIONS, "request": {**REQUEST, "names": " ", "least_voters": 0}}, variables_of(), Templar(None))

@@ -23,6 +23,9 @@ from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import t
 RESULT = {"self_hosted": True, "state": {}, "reasons": []}
 
 
+REMOVAL = {"names": "w1", "least_voters": 2, "drain_timeout_seconds": 300, "returning": False, "without": []}
+
+
 @pytest.mark.parametrize(
     ("plugin", "more"),
     [
@@ -33,7 +36,7 @@ RESULT = {"self_hosted": True, "state": {}, "reasons": []}
         (reboot_plan, {"info": "look"}),
         (encryption_plan, {}),
         (certificates_plan, {"renew": True}),
-        (remove_node_plan, {"name": "w1", "observed": [{"item": {"host": "cp1"}, **RESULT}]}),
+        (remove_node_plan, {"request": REMOVAL, "observed": [{"item": {"host": "cp1"}, **RESULT}]}),
     ],
 )
 def test_plan_refuses_and_names_the_way_back(plugin, more):

@@ -97,9 +97,9 @@ def observed(
     **changes: Any,
 ) -> dict[str, Observation | None]:
     """All observations that a run makes."""
-    first = min(set(hosts_to_observe(question, {})[0]) - off)
+    first = min(set(hosts_to_observe([question], {})[0]) - off)
     seen: dict[str, Observation | None] = {first: look(first, off, **changes)}
-    hosts, refusals = hosts_to_observe(question, seen)
+    hosts, refusals = hosts_to_observe([question], seen)
     assert refusals == []
     for one in hosts:
         shown = look(one, off) if one in CONTROL_PLANES else bare(one, identity=one, ca=CA)
@@ -121,7 +121,7 @@ def no_hooks(_hosts: Any) -> tuple[dict[str, dict[str, str]], list[Problem]]:
 
 
 def planned(question: Request, *arguments: Any, **changes: Any) -> Plan:
-    return plan(question, observed(question, *arguments, **changes), no_hooks)
+    return plan([question], observed(question, *arguments, **changes), no_hooks)
 
 
 def codes(problems: list[Problem]) -> set[str]:
@@ -301,7 +301,7 @@ def test_removal_of_a_voter_keeps_the_quorum(count: int, data: st.DataObject, le
 
 def test_last_control_plane_stays() -> None:
     hosts = {"cp1": host("control_plane"), "w1": host("workers")}
-    to_observe, refusals = hosts_to_observe(asked("cp1", hosts=hosts), {})
+    to_observe, refusals = hosts_to_observe([asked("cp1", hosts=hosts)], {})
     assert (to_observe, codes(refusals)) == ([], {"LastControlPlane"})
 
 
@@ -357,35 +357,67 @@ def test_last_copy_of_a_key_is_an_error() -> None:
 # Steps.
 
 
-def test_dead_host_is_in_no_play() -> None:
-    assert planned(asked("cp1"), frozenset({"cp1", "lb2"})).groups == {
-        "cp1": ["cluster_dead"],
-        "cp2": ["remove_node_member", "remove_node_delete", "remove_node_api_host"],
-        "lb1": ["remove_node_load_balancers"],
-    }
+def due(made: Plan, name: str) -> set[str]:
+    """The conditions of the tasks in playbooks/_remove_node that hold for this host."""
+    conditions = ("heir", "hooks", "balancers", "drains", "followers", "etcd_member", "resets", "registered")
+    return {condition for condition in conditions if made.values["removals"][name][condition]}
 
 
-def test_unneeded_steps_have_no_host() -> None:
-    assert planned(asked("w1")).groups == {
-        "cp1": ["remove_node_drain", "remove_node_delete", "remove_node_api_host"],
-        "w1": ["remove_node_reset"],
-    }
+def test_dead_host_is_not_contacted_by_any_task() -> None:
+    made = planned(asked("cp1"), frozenset({"cp1", "lb2"}))
+    assert made.groups == {"cp1": ["cluster_dead"], "cp2": ["remove_node_api_host"]}
+    assert due(made, "cp1") == {"balancers", "etcd_member", "registered"}
+    assert made.values["removals"]["cp1"]["balancers"] == ["lb1"]
 
 
-@pytest.mark.parametrize(
-    ("off", "check_mode", "groups"),
-    [
-        ((), False, ["remove_node_reset", "remove_node_after_node"]),
-        ((), True, ["remove_node_reset"]),
-        (("w1",), False, ["cluster_dead"]),
-    ],
-)
-def test_hook_runs_only_on_a_host_that_is_reset(off: tuple[str, ...], check_mode: bool, groups: list[str]) -> None:
+def test_unneeded_steps_are_not_due() -> None:
+    assert due(planned(asked("w1")), "w1") == {"drains", "resets", "registered"}
+
+
+@pytest.mark.parametrize(("off", "check_mode", "runs"), [((), False, True), ((), True, False), (("w1",), False, False)])
+def test_hook_runs_only_on_a_host_that_is_reset(off: tuple[str, ...], check_mode: bool, runs: bool) -> None:
     def read_hooks(hosts: Any) -> tuple[dict[str, dict[str, str]], list[Problem]]:
         return {name: {"after_node": "/hook.yml"} for name in hosts}, []
 
     seen = observed(asked("w1"), frozenset(off))
-    assert plan(asked("w1"), seen, read_hooks, check_mode=check_mode).groups["w1"] == groups
+    assert ("hooks" in due(plan([asked("w1")], seen, read_hooks, check_mode=check_mode), "w1")) == runs
+
+
+def several(*names: str, off: frozenset[str] = frozenset(), **more: Any) -> Plan:
+    requests = [asked(name, leaving=frozenset(map(str.lower, names)), **more) for name in names]
+    first = min(set(hosts_to_observe(requests, {})[0]) - off)
+    seen: dict[str, Observation | None] = {first: look(first, off)}
+    for one in hosts_to_observe(requests, seen)[0]:
+        seen[one] = look(one, off) if one in CONTROL_PLANES else bare(one, identity=one, ca=CA)
+    return plan(requests, seen, no_hooks)
+
+
+def test_each_of_several_removals_is_planned_for_the_cluster_that_the_earlier_ones_leave() -> None:
+    made = several("cp1", "w1", "cp2", least_voters=1)
+    assert (made.refusals, made.values["api_host"]) == ([], "cp3")
+    first, _second, last = (made.values["removals"][name] for name in ("cp1", "w1", "cp2"))
+    assert (first["members"], last["members"]) == (["cp2", "cp3"], ["cp3"])
+    assert (first["servers"], last["servers"]) == ([ADDRESSES["cp1"]], [ADDRESSES["cp2"]])
+    assert last["nodes"] == ["cp3", "w10", "w2"]
+
+
+def test_removals_that_are_safe_alone_are_refused_together() -> None:
+    assert several("cp1").refusals == several("cp2").refusals == []
+    assert [problem.host for problem in several("cp1", "cp2").refusals] == ["cp2"]
+
+
+def test_dead_host_leaves_first_so_that_the_quorum_holds() -> None:
+    made = several("cp1", "cp2", off=frozenset({"cp2"}), least_voters=1)
+    assert (made.refusals, made.values["order"]) == ([], ["cp2", "cp1"])
+
+
+def test_one_wrong_name_refuses_all_and_two_names_of_one_host_remove_it_once() -> None:
+    assert codes(several("w1", "w7").refusals) == {"InvalidVariable"}
+    assert several("w1", "W1").values["order"] == ["w1"]
+
+
+def test_host_that_returns_stays_in_the_load_balancers() -> None:
+    assert due(planned(asked("cp1", returns=True)), "cp1") == {"drains", "etcd_member", "resets", "registered"}
 
 
 def test_load_balancers_lose_the_control_plane() -> None:
@@ -484,6 +516,13 @@ def test_last_key_of_the_etcd_ca_is_an_error() -> None:
     assert kept.refusals == []
 
 
+def test_last_key_of_the_etcd_ca_goes_to_a_host_with_a_member() -> None:
+    holder = bare("etcd1", files=frozenset({str(ETCD_CA.private)}))
+    looks = {"etcd1": holder, "etcd2": bare("etcd2"), "etcd3": bare("etcd3", files=frozenset({ETCD_CA.public}))}
+    made = external("etcd1", looks=looks)
+    assert (made.refusals, made.has_etcd_ca_key, made.heir) == ([], True, "etcd3")
+
+
 def test_control_plane_with_external_etcd_has_no_member() -> None:
     made = external("cp1")
     assert made.refusals == []
@@ -525,7 +564,7 @@ def test_next_run_finishes_an_interrupted_removal(name: str, alive: bool, cuts: 
         if name in nodes and was_reset and seen_gone:
             nodes[name] = node(name, ready=False)
     assert not target.there
-    assert plan(question, shown, no_hooks).changes == []
+    assert plan([question], shown, no_hooks).changes == []
     assert name not in nodes
     assert name not in {one.name for one in members}
     assert alive or not was_reset
@@ -553,15 +592,16 @@ def test_lost_hosts_that_return_after_a_restore_do_not_get_the_load_balancers():
 def test_newest_snapshot_of_each_version_is_copied_before_all_other_steps():
     names = ["0101T000000Z-v1.32.1", "0102T000000Z-v1.33.4", "0103T000000Z-v1.33.4", "0104T000000Z-continued"]
     paths = [f"/var/backups/kubeadm.ha/{'a' * 12}-2026{name}.db" for name in names]
-    values = planned(asked("cp3"), looks={"cp3": look("cp3", etcd=EtcdLook(snapshots=tuple(paths)))}).values
-    assert (values["heir"], values["rollback_snapshots"]) == ("cp1", [paths[0], paths[2]])
+    made = planned(asked("cp3"), looks={"cp3": look("cp3", etcd=EtcdLook(snapshots=tuple(paths)))})
+    values = made.values["removals"]["cp3"]
+    assert (values["heir"], values["files_for_heir"]) == ("cp1", [paths[0], paths[2]])
     assert values["steps"][0] == f"cp1: copy {paths[0]} from cp3"
 
 
 def test_local_backup_goes_to_a_control_plane_that_stays():
     removal = planned(asked("cp1"), looks={"cp1": look("cp1", backup={"local": ["line/name.tar.age"]})})
-    assert removal.values["steps"][0] == "cp2: copy the newest local backup from cp1, unless this host has a newer one"
-    assert "remove_node_hand_over" in removal.groups["cp1"]
+    assert removal.values["removals"]["cp1"]["steps"][0] == "cp2: copy the local backups that it lacks from cp1"
+    assert "heir" in due(removal, "cp1")
     assert removed(asked("cp1")).heir == ""
 
 
