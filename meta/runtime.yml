@@ -101,6 +101,9 @@ action_groups:
     - rehearse_restore
     - kubeadm.ha.internal.remove_node_hosts
     - kubeadm.ha.internal.remove_node_plan
+    - kubeadm.ha.internal.replace_input
+    - kubeadm.ha.internal.replace_plan
+    - kubeadm.ha.internal.replacement_record
     - kubeadm.ha.internal.reset_plan
     - kubeadm.ha.internal.reset_variables
     - self_hosting
@@ -242,6 +245,7 @@ plugin_routing:
     internal.pod_probe: *with_yaml
     reboot_info: *with_yaml
     self_hosting: *with_yaml
+    internal.replacement_record: *with_yaml
     service_config: *with_yaml
     snapshot_etcd_key: *with_yaml
     static_pod_restart: *with_yaml

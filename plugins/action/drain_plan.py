@@ -12,7 +12,7 @@ from ansible.plugins.action.normal import ActionModule as Normal
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import report
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import verdict
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import output, run_notes, unmanaged_pods
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import local_data, output, run_notes, unmanaged_pods
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import refuse
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
@@ -28,4 +28,5 @@ class ActionModule(HostAction, Normal):
             output.show("\n".join(["What the drains mean for applications:", *report(warnings)]))
         refuse(errors)
         run_notes.add(unmanaged_pods=result.get("unmanaged", []), forces_drains=unmanaged_pods.are_given_up(ignored))
+        run_notes.add(lost_data=[] if local_data.is_given_up(ignored) else result.get("lost_data", []))
         return result

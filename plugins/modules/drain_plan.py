@@ -25,9 +25,11 @@ options:
     elements: list
     required: true
   operation:
-    description: Why they are drained. With V(remove_node), they do not come back.
+    description:
+      - Why they are drained. With V(remove_node), they do not come back.
+      - With V(replace), which exists from 2.0.0 on, machines with empty disks take their place.
     type: str
-    choices: [reboot, upgrade, remove_node]
+    choices: [reboot, upgrade, remove_node, replace]
     default: reboot
   reservations:
     description: Memory that nodes no longer offer to pods in the course of the run.
@@ -78,6 +80,13 @@ unmanaged:
   elements: str
   sample: [default/debug]
   version_added: 2.0.0
+lost_data:
+  description: With O(operation=replace), the PersistentVolumes and the written C(hostPath) volumes on these nodes.
+  returned: success
+  type: list
+  elements: str
+  sample: [PersistentVolume pvc-1 (claim default/data)]
+  version_added: 2.0.0
 """
 
 from ansible.module_utils.basic import AnsibleModule
@@ -93,7 +102,11 @@ def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "batches": {"type": "list", "elements": "list", "required": True},
-            "operation": {"type": "str", "choices": ["reboot", "upgrade", "remove_node"], "default": "reboot"},
+            "operation": {
+                "type": "str",
+                "choices": ["reboot", "upgrade", "remove_node", "replace"],
+                "default": "reboot",
+            },
             "reservations": {
                 "type": "list",
                 "elements": "dict",
@@ -122,8 +135,9 @@ def main() -> None:
             for node in nodes:
                 unmanaged.update(map(pods.title, filter(pods.is_unmanaged, pods.on_node(api, node))))
         operation, reservations = module.params["operation"], module.params["reservations"]
-        findings = [*forecast.Forecast(workloads, batches, seconds, operation, reservations).findings()]
-    module.exit_json(changed=False, findings=findings, unmanaged=sorted(unmanaged))
+        drains = forecast.Forecast(workloads, batches, seconds, operation, reservations)
+        findings, lost_data = [*drains.findings()], drains.lost_data()
+    module.exit_json(changed=False, findings=findings, unmanaged=sorted(unmanaged), lost_data=lost_data)
 
 
 if __name__ == "__main__":

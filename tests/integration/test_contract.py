@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.records import A
 
 BOOKS = sorted(path.stem for path in ROOT.glob("playbooks/*.yml"))
 OFFLINE = ("artifacts", "bundle")
-NO_LIMIT = ("recover", "remove_node", "self_hosting", "take_over_etcd")
+NO_LIMIT = ("recover", "remove_node", "replace", "self_hosting", "take_over_etcd")
 CLUSTER = "[control_plane]\ncp1\ncp2\ncp3\n[workers]\nw1\n"
 OPTIONS = {
     "certificates": {"certificates_renew": True},
@@ -22,6 +22,7 @@ OPTIONS = {
     "recover": {"recover_apply": True},
     "rehearse_restore": {"rehearse_restore_private_key": "key.txt"},
     "remove_node": {"remove_node_name": "w1"},
+    "replace": {"replace_hosts": "w1"},
     "reset": {"reset_confirm": "0123456789ab"},
     "snapshot": {"snapshot_public_key": "age1"},
 }

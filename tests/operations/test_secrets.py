@@ -40,6 +40,7 @@ WRONG = {
     "recover.yml": UNKNOWN,
     "rehearse_restore.yml": ({}, "rehearse_restore_private_key", MISSING),
     "remove_node.yml": ({}, "remove_node_name", MISSING),
+    "replace.yml": ({}, "replace_hosts", MISSING),
     "self_hosting.yml": ({"self_hosting_state": "?"}, "self_hosting_state", INVALID),
     "site.yml": UNKNOWN,
     "snapshot.yml": ({"snapshot_public_key": "age1wrong"}, "recipient", "[EncryptionKey]"),

@@ -8,6 +8,7 @@ import time
 
 import aging
 import pod_ranges
+import replacements
 import signs
 import sites
 import yaml
@@ -96,6 +97,14 @@ def remove_node(cluster, pick):
         cluster.memory.removed.append(name)
 
     return Command("remove_node", {"remove_node_name": name}, achieved=lambda: _empty(cluster, name), afterwards=forget)
+
+
+def replace(cluster, pick):
+    """Reinstall one host."""
+    names = [*cluster.workers, *cluster.spare_planes, *cluster.memory.groups.get("etcd", ())]
+    name = choose(names, pick)
+    replacements.mark([name])
+    return Command("replace", {"replace_hosts": name}, achieved=lambda: not replacements.marked([name]))
 
 
 def _empty(cluster, name):

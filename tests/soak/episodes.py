@@ -14,7 +14,15 @@ from runs import Attempt
 from steps import Step
 from support import eventually, lab
 
-FEWEST_CHANGES = {"upgrade": 12, "restore": 8, "add_node": 6, "ca_stage": 4, "endpoint": 4, "encryption": 3}
+FEWEST_CHANGES = {
+    "upgrade": 12,
+    "replace": 12,
+    "restore": 8,
+    "add_node": 6,
+    "ca_stage": 4,
+    "endpoint": 4,
+    "encryption": 3,
+}
 """How many tasks change something in an operation, if more than two. A kill follows one of them."""
 
 
@@ -171,7 +179,7 @@ class Episode:
         cluster = self.cluster
         joined = {one["metadata"]["name"] for one in cluster.api.get(signs.NODES)["items"]}
         planes = cluster.spare_planes if joined >= {*cluster.planes} else []
-        leaving = self.command.variables.get("remove_node_name")
+        leaving = self.command.variables.get("remove_node_name") or self.command.variables.get("replace_hosts")
         name = commands.choose([one for one in (*planes, cluster.workers[0]) if one != leaving], self.step.pick)
         cluster.off.add(name)
         interruptions.power_off(name)

@@ -14,6 +14,7 @@ from tempfile import TemporaryDirectory
 import charts
 import containerd2
 import interruptions
+import replacements
 import seeds
 import signs
 from ansible.utils.vars import merge_hash
@@ -270,6 +271,7 @@ class Cluster:
             given["cluster_encryption"] = "aescbc"
         if shape.bundle:
             given |= {"cluster_bundle": str(self.bundle), "cluster_bundle_images": [IMAGE]}
+        given["cluster_hook_reinstall"] = self._reinstalling_hook()
         given["cluster_kubeadm_skip_phases"] = [*usual["cluster_kubeadm_skip_phases"]]
         stack.add_variables(given, self._stack)
         if CONTAINERD_2 in memory.parts:
@@ -278,6 +280,11 @@ class Cluster:
             given["cluster_charts"] = [*given.get("cluster_charts", ()), charts.sample()]
             given["cluster_control_plane_schedulable"] = True  # for its pod, while the only worker is drained
         return given
+
+    def _reinstalling_hook(self) -> str:
+        """It gives a node or an etcd host what ``install`` gives it."""
+        imitations = [*["ipv6"] * (6 in self.shape.families), *["no-images"] * self.shape.bundle]
+        return replacements.reinstalling_hook(self.folder, imitations=imitations, archives=stack.archives(self._stack))
 
     def _settings(self) -> dict:
         """Return the variables that steps change. A state was built without them, and gets each with its change."""

@@ -11,6 +11,7 @@ OPERATIONS = {
     "upgrade": "upgrade",
     "reboot": "reboot",
     "remove_node": "remove_node",
+    "replace": "replace",
     "recover": "recover",
     "restore": "recover",
     "renew": "certificates",

@@ -1,6 +1,8 @@
 ---
 - name: Hand over the virtual IP
-  ansible.builtin.include_tasks: hand_over_virtual_ip.yml
+  ansible.builtin.include_tasks: ../../_shared/tasks/hand_over_virtual_ip.yml
+  vars:
+    __handover_address: "{{ reboot_made.virtual_ip.address }}"
   when: inventory_hostname in reboot_made.hands_over
 
 - name: Update and reboot the host

@@ -59,9 +59,9 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import (
     registered,
 )
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.current_run import OBSERVATION, Run
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.plan import STOPPED
 
 STEPS = ("open", "lease", "check", "approve", "report", "hold", "gate", "close")
-STOPPED = "The run has stopped."
 
 
 class ActionModule(PlanAction):
@@ -82,7 +82,7 @@ class ActionModule(PlanAction):
         if step == "open":
             open_step.check_input(run)
         elif step == "lease":
-            return {"enough": lease_step.take(run, self._shell)}
+            return {"enough": lease_step.take(run, self._shell, str(self._task.delegate_to))}
         elif step == "check":
             _check_cluster(run)
         elif step == "approve":

@@ -22,6 +22,7 @@ from .._kubernetes import (
     proxy_mode,
     published_endpoint,
     records,
+    replacement,
     users,
 )
 from .._kubernetes import client as kube_api
@@ -147,7 +148,7 @@ def cluster_settings(
     Returns:
         ``kubelet``, ``kube_proxy``, and whether the pods of kube-proxy have to restart to read it (``restarts``).
         ``proxy_waiting`` has the nodes that a change of its mode has not reached. ``record`` has the settings that
-        runs have made.
+        runs have made, and ``replacement`` how far replace.yml has come.
 
     Raises:
         RequestFailed: the API server does not answer.
@@ -158,6 +159,7 @@ def cluster_settings(
         "kubelet": without_headers((kubelet_map.get("data") or {}).get("kubelet")),
         "kube_proxy": (proxy_map.get("data") or {}).get("config.conf", ""),
         "record": records.read(api, constants.SETTINGS_RECORD),
+        "replacement": replacement.observe(api),
         "proxy_waiting": proxy_mode.waiting(api) if proxy_map else [],
         "restarts": components.settings_digest(proxy_map)
         != components.settings_digest((kube_proxy or {}).get("spec", {}).get("template", {})),

@@ -23,7 +23,7 @@ from .._common.problems import Problem, Refusal
 from .._facts import facts
 from .._kubeadm.command import Kubeadm
 from .._kubernetes import client as kube_api
-from .._kubernetes import kubeconfig
+from .._kubernetes import kubeconfig, records, replacement
 from .._networks import iptables, proxy_rules
 from .._node import static_pods, stopped_pods
 from .._pki import sealing
@@ -182,10 +182,11 @@ def _enable_addons(api: kube_api.KubeApi, sections: list[str]) -> None:
 
 
 def _end_former_runs(api: kube_api.KubeApi) -> None:
-    """Uncordon the nodes that a run had drained, and delete the outdated pods of kube-proxy.
+    """Uncordon the nodes that a run had drained, forget a replacement, and delete the outdated pods of kube-proxy.
 
-    A snapshot can be from the middle of a drain. And the rollout of another kube-proxy would stop at a dead node.
+    A snapshot can be from the middle of a run. And the rollout of another kube-proxy would stop at a dead node.
     """
+    records.write(api, replacement.RECORD, {})
     for node in api.get("/api/v1/nodes?fieldSelector=spec.unschedulable%3Dtrue")["items"]:
         annotations = node["metadata"].get("annotations", {})
         has_failed = annotations.get(constants.OPEN_HOOK, "").endswith(":probe")  # it has to pass its probe first

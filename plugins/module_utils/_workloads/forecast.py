@@ -49,6 +49,16 @@ class Forecast:
     def removal(self) -> bool:
         return self.operation == "remove_node"
 
+    def lost_data(self) -> list[str]:
+        """Return the volumes whose data a replacement deletes. Their names stay the same when a pod moves."""
+        if self.operation != "replace":
+            return []
+        volumes = {f"PersistentVolume {name}" for _node, names in self._volumes_by_node() for name in names}
+        for pod in self.census.pods:
+            owner = pod.workload.title if pod.workload else f"pod {pod.name}"
+            volumes.update(f"hostPath {path} of {owner}" for path in pod.host_paths)
+        return sorted(volumes)
+
     def findings(self) -> Iterator[Record]:
         by_node = _grouped(self.census.pods, lambda pod: pod.node)
         for node, pods in by_node.items():
@@ -81,6 +91,8 @@ class Forecast:
             yield Problem(node, "emptyDir volumes", ", ".join(names), "none", action, "LocalData")
         if names := [f"{pod.name} ({', '.join(pod.host_paths)})" for pod in pods if pod.host_paths]:
             action = "Their data stays on this host, and a pod on another node does not have it."
+            if self.operation == "replace":
+                action = "Their data ends with this machine."
             yield Problem(node, "hostPath volumes", ", ".join(names), "none", action, "LocalData")
         if slow := [pod for pod in pods if pod.grace >= self.seconds and not pod.held]:
             found, expected = some([f"{pod.grace} s for {pod.name}" for pod in slow]), f"less than {self.seconds} s"
@@ -100,19 +112,24 @@ class Forecast:
 
     def _bound_volumes(self) -> Iterator[Problem]:
         """Yield a warning for the PersistentVolumes that only one node can mount, if this node is drained."""
+        action = "The data stays, and its pods cannot run until the node is back."
+        if self.removal or self.operation == "replace":
+            action = "The data leaves the cluster with this node. Copy it first, and delete the claims."
+        for node, names in self._volumes_by_node():
+            subject = "PersistentVolumes that are bound to it"
+            yield Problem(f"node {node}", subject, ", ".join(names), "none", action, "LocalData")
+
+    def _volumes_by_node(self) -> Iterator[tuple[str, list[str]]]:
+        """Yield the drained nodes, with the PersistentVolumes that no other node can mount."""
         drained = {name for batch in self.batches for name in batch}
         by_affinity: dict[str, tuple[Document, list[str]]] = {}
         for volume in self.census.volumes:
             _affinity, names = by_affinity.setdefault(json.dumps(volume.affinity), (volume.affinity, []))
             names.append(f"{volume.name} (claim {volume.claim})")
-        action = "The data stays, and its pods cannot run until the node is back."
-        if self.removal:
-            action = "The data leaves the cluster with this node. Copy it first, and delete the claims."
         for affinity, names in by_affinity.values():
             nodes = [*self._scheduler.nodes_with(affinity)]
             if len(nodes) == 1 and nodes[0] in drained:
-                subject = "PersistentVolumes that are bound to it"
-                yield Problem(f"node {nodes[0]}", subject, ", ".join(names), "none", action, "LocalData")
+                yield nodes[0], names
 
     @cached_property
     def _scheduler(self) -> Scheduler:

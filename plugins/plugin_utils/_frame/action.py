@@ -48,7 +48,7 @@ from .._state.node_registration import without_unissued_certificates
 from .._state.observation import Observation
 from .._subjects.bundle import downloads
 from . import noted_steps, output, run_notes, task_errors
-from .plan import UNCHANGED, Plan
+from .plan import STOPPED, UNCHANGED, Plan
 
 # The options of plans for a whole cluster: its hosts, and what ``node_info`` has found on them.
 CLUSTER_OPTIONS: dict[str, Any] = {
@@ -94,23 +94,35 @@ def publish(plan: Plan) -> dict[str, Any]:
     Raises:
         AnsibleActionFail: the plan has refusals, or a failure.
     """
+    if _is_turn_of_a_host():
+        refuse(plan.refusals)
+        return {**plan.values, "groups": plan.groups}
     if plan.text:
         output.show(plan.text)
     # A role can plan in the middle of a run, as encryption does in site.yml. The run's result keeps the approved plan.
     is_first_plan = "digest" not in run_notes.current()
+    earlier = run_notes.current() if plan.continues else run_notes.RunNotes()
     if is_first_plan:
-        run_notes.add(plan_text=without_secrets(plan.text))
+        run_notes.add(plan_text="\n".join(filter(None, [earlier.get("plan_text"), without_secrets(plan.text)])))
     refuse(plan.refusals, plan.heading)
     if plan.failure:
         raise AnsibleActionFail(plan.failure)
     if plan.left is not None:
         leave(plan.left)
-    if is_first_plan:
+    if is_first_plan and plan.continues:
+        run_notes.add(steps=[*earlier.get("steps", ()), *map(vars, plan.changes)])
+    elif is_first_plan:
         run_notes.add(steps=[vars(change) for change in plan.changes], charts=plan.digests)
         run_notes.add(writes={host: vars(writes) for host, writes in plan.writes.items()})
     elif plan.continues:
         noted_steps.add(plan.changes)
     return {**plan.values, "groups": plan.groups}
+
+
+def _is_turn_of_a_host() -> bool:
+    """replace.yml plans the removal and the join of each host anew. Its first plan has named these steps."""
+    notes = run_notes.current()
+    return notes.get("operation") == "replace" and notes.get("status") == "started"
 
 
 def refuse(problems: Collection[Problem], heading: str = UNCHANGED) -> None:
@@ -121,6 +133,7 @@ def refuse(problems: Collection[Problem], heading: str = UNCHANGED) -> None:
     """
     if problems:
         note_errors(problems)
+        heading = STOPPED if _is_turn_of_a_host() else heading
         raise AnsibleActionFail("\n".join([heading, *report((), problems)]))
 
 

@@ -15,7 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import lease_fi
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 
 from .._input import variables
-from . import advice, approval, lease, output, rules, run_notes, unmanaged_pods
+from . import advice, approval, lease, local_data, output, rules, run_notes, unmanaged_pods
 from .action import refuse
 from .approval import Change
 from .current_run import OFF_VALUES, Run
@@ -34,8 +34,10 @@ def approve(run: Run) -> None:
     _print_plan(run, planned_steps, digest)
     if run.applies_plan:
         _warn_without_lease(run)
-        if not run.approved_digest and not run.notes.get("forces_drains"):
-            refuse(unmanaged_pods.without_consent(run.notes.get("unmanaged_pods", ()), digest))
+        if not run.approved_digest:
+            pods = () if run.notes.get("forces_drains") else run.notes.get("unmanaged_pods", ())
+            volumes = run.notes.get("lost_data", ())
+            refuse([*unmanaged_pods.without_consent(pods, digest), *local_data.without_consent(volumes, digest)])
         if run.groups.get("plan_kubespray"):
             refuse(rules.before_takeover(str(run.value("take_over_confirm") or ""), cluster_id))
     if run.approved_digest and run.changes_cluster:
@@ -48,11 +50,11 @@ def approve(run: Run) -> None:
 
 
 def _planned_steps(run: Run) -> list[Change]:
-    """Return the changes of the plan, with the pods that its drains would delete for good."""
+    """Return the changes of the plan, with the pods and the volumes that it would delete for good."""
     planned_steps = [Change(**fields) for fields in run.notes.get("steps", ())]
     if not run.notes.get("forces_drains"):  # otherwise, pods that come and go would void each approval
         planned_steps += unmanaged_pods.steps(run.notes.get("unmanaged_pods", ()))
-    return planned_steps
+    return planned_steps + local_data.steps(run.notes.get("lost_data", ()))
 
 
 def _goal(run: Run) -> list[object]:

@@ -232,7 +232,8 @@ def _status_prefix(lease: Lease) -> str:
 class _Renewer:
     """Keeps the lease of this run on one host, until the run ends."""
 
-    def __init__(self, shell: Shell, lease: Lease, *, holds: bool) -> None:
+    def __init__(self, shell: Shell, lease: Lease, *, holds: bool, host: str) -> None:
+        self._host = host
         self._shell = shell
         self._lease = lease
         self._status_file = _status_prefix(lease) + uuid.uuid4().hex
@@ -267,7 +268,8 @@ class _Renewer:
 
     def _update_status(self, order: _Order, state: str) -> None:
         # NEW means that the file was missing: another run has taken the lease in between, and has ended since.
-        if self._has_ever_held and state in (NEW, OTHER):
+        was_deleted = state == NEW and self._host not in run_notes.current().get("reinstalled", ())
+        if self._has_ever_held and (was_deleted or state == OTHER):
             self._status.lost = True
         self._status.order = order
         self._status.holds = state in (HELD, NEW)
@@ -277,13 +279,13 @@ class _Renewer:
             self.write_status()
 
 
-def start_renewer(shell: Shell, lease: Lease, *, holds: bool = True) -> None:
+def start_renewer(shell: Shell, lease: Lease, *, holds: bool = True, host: str = "") -> None:
     """Fork the process that renews the lease on one host. It outlives this task.
 
     If the run does not hold the lease there yet, the process takes it as soon as the host answers and has no lease of
     another run. Unlike ``take``, it never replaces an expired one.
     """
-    renewer = _Renewer(shell, lease, holds=holds)
+    renewer = _Renewer(shell, lease, holds=holds, host=host)
     renewer.write_status()
     is_parent = os.fork() != 0
     if is_parent:

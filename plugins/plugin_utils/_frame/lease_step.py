@@ -26,7 +26,7 @@ from .current_run import Run
 WAIT_VARIABLE = "cluster_lease_wait_seconds"
 
 
-def take(run: Run, shell: lease_file.Shell) -> bool:
+def take(run: Run, shell: lease_file.Shell, host: str = "") -> bool:
     """Take the lease on one control plane, and return whether the run needs it on no further one."""
     if not run.applies_plan:
         return True
@@ -35,7 +35,7 @@ def take(run: Run, shell: lease_file.Shell) -> bool:
         _refuse_or_warn(run, holder=content)
     elif content.get("operation") == run.name:
         _note_approval(run, stored=content)
-    lease.start_renewer(shell, run.notes["lease"], holds=state == lease_file.HELD)
+    lease.start_renewer(shell, run.notes["lease"], holds=state == lease_file.HELD, host=host)
     if state == lease.NO_ANSWER:
         return False
     # A run on workers alone stops at the first control plane that answers, so that its cost stays flat.

@@ -17,7 +17,7 @@ from . import records
 
 _READ_ON_EACH_HOST = re.compile(
     r"reboot_(update|timeout_seconds)|\w+_(drain_timeout_seconds|package_manager)"
-    r"|reset_(?!confirm)\w+|health_probe_pods|snapshot_timeout_seconds"
+    r"|reset_(?!confirm)\w+|health_probe_pods|(snapshot|replace)_timeout_seconds"
 )
 
 

@@ -15,6 +15,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._rehearsal.writes impor
 from .approval import Change
 
 UNCHANGED = "Nothing was changed."
+STOPPED = "The run has stopped."
 
 
 def failure_of(messages: Collection[str]) -> str:

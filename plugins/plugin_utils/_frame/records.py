@@ -12,6 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 
 from .._input import cluster_input
 from .._input.inventory import GROUPS
+from .._state import unfinished
 from .._state.unfinished import RESTORE
 
 DEAD = "cluster_dead"
@@ -84,6 +85,7 @@ OPERATIONS = {
         changes=ALWAYS,
         result="upgrade_made",
         uses_endpoint=True,
+        blocked_by=(RESTORE, unfinished.REPLACEMENT),
         options=("batch", "versions", "etcd_image", "max_nodes"),
     ),
     "reboot": Operation(
@@ -104,6 +106,24 @@ OPERATIONS = {
         uses_endpoint=True,
         options=("name", "least_voters"),
         goes_on_after={"reset_made": "reset of the host"},
+    ),
+    "replace": Operation(
+        changes=ALWAYS,
+        result="replace_made",
+        limit=ALL_HOSTS,
+        uses_endpoint=True,
+        blocked_by=(
+            RESTORE,
+            unfinished.CA_ROTATION,
+            unfinished.TAKEOVER,
+            unfinished.NETWORK,
+            unfinished.UPGRADE,
+            unfinished.ENDPOINT,
+            unfinished.KEY_ROTATION,
+            unfinished.HOOK,
+            unfinished.DRAIN,
+        ),
+        options=("hosts", "batch"),
     ),
     "recover": Operation(
         changes=("recover_apply",),

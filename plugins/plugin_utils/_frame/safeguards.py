@@ -26,6 +26,9 @@ def errors(operation: str, inventory: Inventory) -> list[Problem]:
         for name in (LIMITS[operation], *_HOOKS):
             problems += _misspelt(name, inventory)
         problems += _unread_limits(operation, inventory)
+    if operation == "replace":
+        for name in _HOOKS:
+            problems += _misspelt(name, inventory)
     if operation == "reboot":
         problems += _wrong_reboot_options(inventory)
     return variables.merge(problems, inventory.scope)

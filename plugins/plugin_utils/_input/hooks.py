@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The user's task files that run before a drain, and after a node is back."""
+"""The user's task files that run before a drain and after a node is back, and that reinstall a machine."""
 
 from __future__ import annotations
 
@@ -18,10 +18,16 @@ from . import limits, task_files, variables
 from .inventory import Inventory
 
 BEFORE, AFTER = NAMES = ("before_drain", "after_node")
+REINSTALL = "reinstall"
+_VARIABLES = {
+    BEFORE: "cluster_hook_before_drain",
+    AFTER: "cluster_hook_after_node",
+    REINSTALL: "cluster_hook_reinstall",
+}
 
 
 def read(
-    inventory: Inventory, hosts: Collection[str], loader: DataLoader
+    inventory: Inventory, hosts: Collection[str], loader: DataLoader, names: Collection[str] = NAMES
 ) -> tuple[dict[str, dict[str, str]], list[Problem]]:
     """Return the absolute paths of the hooks by host and name, and the problems of files that cannot run."""
 
@@ -37,7 +43,8 @@ def read(
 
     paths_by_host: dict[str, dict[str, str]] = {}
     problems = []
-    for name, variable in ((BEFORE, "cluster_hook_before_drain"), (AFTER, "cluster_hook_after_node")):
+    for name in names:
+        variable = _VARIABLES[name]
         for host in hosts:
             if not inventory.value(host, variable):
                 continue

@@ -14,7 +14,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint, replacement
 from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import endpoint_use
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import agents
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import self_hosted
@@ -26,7 +26,7 @@ from .split_brain import Observations
 
 RESTORE, SELF_HOSTED, CA_ROTATION, TAKEOVER = "restore", "self_hosted", "ca_rotation", "takeover"
 UPGRADE, ENDPOINT, KEY_ROTATION, DRAIN = "upgrade", "endpoint", "key_rotation", "drain"
-HOOK, NETWORK = "hook", "network"
+HOOK, NETWORK, REPLACEMENT = "hook", "network", "replacement"
 _KUBESPRAY_ETCD = "/etc/ssl/etcd/"
 
 
@@ -59,7 +59,7 @@ def unfinished(observations: Observations, endpoint: str = "") -> list[Unfinishe
         *_endpoint(observations, cluster, endpoint),
         *_key_rotation(observations),
         *_hooks(cluster),
-        *_drain(observations, cluster),
+        *(_replacement(cluster) or _drain(observations, cluster)),  # a replacement has left that node cordoned
     ]
 
 
@@ -193,6 +193,20 @@ def _key_rotation(observations: Observations) -> Iterator[Unfinished]:
         yield _unfinished_work(KEY_ROTATION, subject, found, code, "site")
     else:
         yield _unfinished_work(KEY_ROTATION, subject, found, code, "encryption", encryption_action="rewrite")
+
+
+def _replacement(cluster: Observation) -> list[Unfinished]:
+    record = cluster.settings.get("replacement")
+    if not record:
+        return []
+    done = [host for host, entry in record.items() if entry["stage"] == replacement.DONE]
+    found = f"{len(done)} of {len(record)} hosts replaced"
+    action = (
+        "Repeat the command of replace.yml. To give it up, run "
+        f"`kubectl -n kube-system delete configmap {replacement.RECORD}`, and then recover.yml."
+    )
+    problem = Problem(CLUSTER, "replacement of hosts", found, "a finished one", action, "UnfinishedReplacement")
+    return [Unfinished(REPLACEMENT, (problem,), "replace", {"replace_hosts": replacement.request_of(record)})]
 
 
 def _hooks(cluster: Observation) -> Iterator[Unfinished]:

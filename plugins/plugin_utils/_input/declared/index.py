@@ -98,6 +98,7 @@ PLAYBOOKS: dict[str, dict[str, Option]] = {
     "recover": playbooks.RECOVER,
     "health": playbooks.HEALTH,
     "remove_node": playbooks.REMOVE_NODE,
+    "replace": playbooks.REPLACE,
     "reset": playbooks.RESET,
     "self_hosting": playbooks.SELF_HOSTING,
     "take_over_etcd": playbooks.TAKE_OVER_ETCD,

@@ -164,11 +164,44 @@ HEALTH = {
 }
 
 REMOVE_NODE = {
-    "remove_node_name": Option("str", "The host's inventory name or node name.", required=True),
+    "remove_node_name": Option(
+        "raw", "The host's inventory name or node name. For several hosts, a list, or text with commas.", required=True
+    ),
     "remove_node_drain_timeout_seconds": Option(
         "int", "How long to wait until the pods have left the node.", default=300
     ),
     "remove_node_least_voters": Option("int", "How many voting etcd members must remain.", default=2),
+}
+
+REPLACE = {
+    "replace_hosts": Option(
+        "raw",
+        "The hosts and groups to replace: a list, or text with commas. V(cp1=cp4) lets the spare machine V(cp4) take "
+        "the place of V(cp1). The hook C(cluster_hook_reinstall) reinstalls the hosts without a spare.",
+        required=True,
+        version_added="2.0.0",
+    ),
+    "replace_batch": Option(
+        "str",
+        "How many workers are replaced at once, a number or a percentage such as V(20%).",
+        default="1",
+        form=value_formats.BATCH,
+        version_added="2.0.0",
+    ),
+    "replace_timeout_seconds": Option(
+        "int",
+        "How long to wait after the hook until a reinstalled host answers.",
+        default=1800,
+        form=value_formats.TIMEOUT,
+        version_added="2.0.0",
+    ),
+    "replace_drain_timeout_seconds": Option(
+        "int",
+        "How long to wait until the pods have left a node, and until their workloads are available again.",
+        default=300,
+        form=value_formats.TIMEOUT,
+        version_added="2.0.0",
+    ),
 }
 
 RESET = {

@@ -56,6 +56,11 @@ CLUSTER = {
     "cluster_hook_after_node": Variable(
         str, "A task file that runs after a node is back, or has left the cluster. Can differ by host or group."
     ),
+    "cluster_hook_reinstall": Variable(
+        str,
+        "A task file with which [`replace.yml`](operations/replace.md) installs a new system on a host. Can differ by "
+        "host or group.",
+    ),
     "cluster_lease_wait_seconds": Variable(
         int,
         "How long a run [waits for another one](operations/runs.md#one-run-at-a-time).",

@@ -89,6 +89,10 @@ CODES = {
         "A task has failed for a reason that no check has foreseen. The message names the task, and quotes its error.",
         "Correct the cause, and run the same command again.",
     ),
+    "UnfinishedReplacement": Code(
+        "A run of [`replace.yml`](operations/replace.md) has not replaced all its hosts.",
+        "Run the same command again.",
+    ),
     "UnfinishedRun": Code(
         "A host has failed or has become unreachable during the run.",
         "See the first error of the run. Start the host, and run the same command again.",

@@ -62,8 +62,9 @@ CODES = {
     ),
     "LocalData": Code(
         "A drain deletes the data in `emptyDir` volumes. The data in `hostPath` volumes and local PersistentVolumes "
-        "stays on the host.",
-        "Copy the data that you need before you drain or remove the node.",
+        "stays on the host, and ends with it in `replace.yml`.",
+        "Copy the data that you need before you drain or remove the node. For `replace.yml`, also "
+        "[consent](operations/replace.md#what-survives) to the loss.",
     ),
     "LocalStorage": Code(
         "[Local storage](applications.md#storage) lacks its provisioner or its class, a claim gets no volume, or a "

@@ -30,7 +30,7 @@ SAFEGUARDS = [
 OF_LOAD_BALANCERS = (
     *("load_balancer_", "virtual_ip_", "reset_", "cluster_load_balancer_", "cluster_virtual_ip_"),
     *("cluster_proxy", "cluster_firewall", "cluster_node_address", "cluster_node_name", "cluster_architecture"),
-    *("reboot_update", "reboot_timeout_seconds"),
+    *("reboot_update", "reboot_timeout_seconds", "cluster_hook_reinstall", "replace_timeout_seconds"),
 )
 FROM_ANY_HOST = (
     "cluster_certificate_distribution",

@@ -3,7 +3,7 @@
 # After a restart, keepalived stays a backup. Unlike a stop, this leaves nothing to undo if the run ends here.
 - name: Find out whether this host has the virtual IP
   kubeadm.ha.virtual_ip_info: &address
-    address: "{{ reboot_made.virtual_ip.address }}"
+    address: "{{ __handover_address }}"
     port: "{{ cluster_load_balancer_port | default(lookup('kubeadm.ha.endpoint').split(':')[-1], true) }}"
   register: __handover_before
 
@@ -24,6 +24,6 @@
     - name: Stop if no other host has taken it
       ansible.builtin.fail:
         msg: >-
-          {{ inventory_hostname }}: virtual IP: found no other host that takes it, expected one [NoStandby]. This host was
-          not rebooted. See the journals of keepalived and HAProxy on the other load balancers, and run the same command again.
+          {{ inventory_hostname }}: virtual IP: found no other host that takes it, expected one [NoStandby]. This host
+          keeps running. See the journals of keepalived and HAProxy on the other load balancers, and run the same command again.
       when: __handover_after.has_address

@@ -1,0 +1,3 @@
+---
+- name: Replace hosts
+  ansible.builtin.import_playbook: kubeadm.ha.replace
