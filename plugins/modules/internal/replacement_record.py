@@ -53,7 +53,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 taints:
-  description: The taints to register with, by the host that follows each of the O(hosts). It leaves out hosts without any.
+  description: The taints to register with, if there are any, by the host that follows each of the O(hosts).
   returned: for V(taints)
   type: dict
 """

@@ -56,7 +56,7 @@ ROLES = (
     "etcd_",
 )
 """Prefixes of the variables of the roles that prepare hosts."""
-_PLAYBOOKS = ("reboot_", "recover_", "upgrade_")
+_PLAYBOOKS = ("reboot_", "recover_", "replace_", "upgrade_")
 LATER_ROLES = (
     *("control_plane_init_", "control_plane_join_", "worker_join_", "node_labels_", "cluster_verify_"),
     *_PLAYBOOKS,
@@ -69,6 +69,7 @@ _OF_ONE_RUN = (
     *("cluster_result_file", "cluster_fail_on_drift"),
     *("recover_apply", "recover_confirm"),
     *("reboot_drain_timeout_seconds", "upgrade_drain_timeout_seconds"),
+    *("replace_drain_timeout_seconds", "replace_timeout_seconds"),
 )
 # Variables with this prefix that users do not set: those of the plays, of the role cluster_verify, and of a run.
 _OTHERS = ("cluster_plan_", "cluster_verify_", "cluster_join_credentials", "cluster_join_failure")
@@ -267,7 +268,7 @@ def role_defaults() -> dict[str, Any]:
 
 @functools.cache
 def plan_defaults() -> dict[str, Any]:
-    """Return the defaults of the playbooks for reboots, recoveries and upgrades."""
+    """Return the defaults of the playbooks for reboots, recoveries, replacements and upgrades."""
     return {name: option.default for name, option in _options_of(_PLAYBOOKS).items()}
 
 

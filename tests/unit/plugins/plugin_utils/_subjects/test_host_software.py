@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import 
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.simulated_cluster import SimulatedCluster
 
-SITE = Path(__file__).resolve().parents[5] / "playbooks/_site/nodes.yml"
+SITE = Path(__file__).resolve().parents[5] / "playbooks/_site/tasks/prepare.yml"
 RESOLVED = {"services": ["systemd-resolved"]}
 
 
@@ -37,8 +37,8 @@ def test_installed_runtime_is_recognized_by_its_program(runtime: str, programs: 
 @pytest.mark.parametrize(("installed", "upstream"), [(True, False), (False, False), (False, True)])
 def test_site_yml_installs_a_runtime_only_where_there_is_none(installed: bool, upstream: bool) -> None:
     """Debian's containerd would remove the containerd.io of Docker, and its containers would stop."""
-    roles = [role for play in yaml.safe_load(SITE.read_text()) for role in play.get("roles", ())]
-    (packages,) = [role["vars"]["__preflight_planned_packages"] for role in roles if role["role"].endswith("preflight")]
+    (preflight,) = [task for task in yaml.safe_load(SITE.read_text()) if task["name"] == "Prepare the system"]
+    packages = preflight["vars"]["__preflight_planned_packages"]
     host = {
         "packages": ["keepalived"],
         "kernel_packages": ["m"],
