@@ -50,5 +50,5 @@ def expect_settled(cluster, warnings=()):
     report = succeed(cluster.run("health"))
     assert findings(report) <= {*warnings}, report.output
     again = succeed(cluster.run("site"))
-    assert again.changes == set()
+    assert again.changes == set(), again.output
     assert "prepares it again" not in again.output

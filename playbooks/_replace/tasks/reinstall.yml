@@ -62,6 +62,10 @@
       expected a new one [OpenHook]. Correct the hook, and run the same command again. It repeats this hook first.
   when: __replace_mark.stat.exists
 
+# Ansible's own modules have found the newest Python. Those of the collection prefer the one with the system's packages.
+- name: Forget the Python of these checks
+  ansible.builtin.meta: clear_facts
+
 - name: Record that the hosts are reinstalled
   kubeadm.ha.internal.replacement_record:
     step: reinstalled

@@ -186,6 +186,7 @@ def state() -> dict[str, str]:
     paths = {path for pattern in _PATHS for path in glob.glob(pattern, recursive=True)}
     for timer in ("backup", "certificates"):  # they come after the record
         paths -= {*glob.glob(f"/etc/systemd/system/kubeadm-ha-{timer}.*")}
+    paths.discard("/etc/kubernetes/pki/etcd/ca.key")  # a host that leaves hands it over
     return {
         **{path: _stamp(path) for path in paths | {path for path in found.values() if path} if os.path.isfile(path)},
         **_sysctls(),
