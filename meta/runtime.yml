@@ -94,6 +94,13 @@ action_groups:
     - pod_bridge
     - kubeadm.ha.internal.plan_differences
     - kubeadm.ha.internal.pod_probe
+    - kubeadm.ha.internal.pool_approver
+    - kubeadm.ha.internal.pool_identity
+    - kubeadm.ha.internal.pool_image_plan
+    - kubeadm.ha.internal.pool_info
+    - kubeadm.ha.internal.pool_rules
+    - kubeadm.ha.internal.pool_token
+    - kubeadm.ha.internal.pools_plan
     - reboot_info
     - kubeadm.ha.internal.reboot_plan
     - kubeadm.ha.internal.recover_plan
@@ -243,6 +250,10 @@ plugin_routing:
     pod_addresses: *with_yaml
     pod_bridge: *with_yaml
     internal.pod_probe: *with_yaml
+    internal.pool_approver: *with_yaml
+    internal.pool_identity: *with_yaml
+    internal.pool_info: *with_yaml
+    internal.pool_rules: *with_yaml
     reboot_info: *with_yaml
     self_hosting: *with_yaml
     internal.replacement_record: *with_yaml

@@ -235,7 +235,7 @@ class Reset:
         yield from etcd_protection.removal(self._module.run_command)
         yield from renewal.removal(self._module.run_command)
         yield from backup.removal(self._module.run_command)
-        for name in (BRIDGE_NETWORK, APPROVER, KUBELET_SERVICE):
+        for name in (BRIDGE_NETWORK, APPROVER, constants.POOL_APPROVER, KUBELET_SERVICE):
             yield from self._stopped(name)
 
     def _addresses_of_services(self) -> Iterator[Change]:
@@ -533,11 +533,13 @@ class Reset:
 
     def _own_files(self) -> Iterator[Change]:
         """Units and programs of this collection that only a cluster needs."""
-        texts = {path: read_text(path) or "" for path in (constants.SERVICE_MANAGER, BRIDGE_UNIT, APPROVER_UNIT)}
+        services = (BRIDGE_UNIT, APPROVER_UNIT, constants.POOL_APPROVER_UNIT)
+        texts = {path: read_text(path) or "" for path in (constants.SERVICE_MANAGER, *services)}
         units = {path: text for path, text in texts.items() if text.startswith(WRITTEN)}
-        for path in sorted(units.keys() & {BRIDGE_UNIT, APPROVER_UNIT}):
+        for path in sorted(units.keys() & services):
             yield from self._disabled(os.path.basename(path))
         yield from _tree(OWN_FOLDER)
+        yield from _tree(constants.POOL_PROGRAMS)
         yield from _tree(constants.DOWNLOADS)
         yield from logind.removal()
         for path, text in units.items():

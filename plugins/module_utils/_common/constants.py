@@ -41,6 +41,12 @@ OPEN_HOOK = "kubeadm.ha/hook"
 # The label of pods that a run starts to ask the cluster something.
 TEMPORARY = "kubeadm.ha/temporary"
 ZONE = "topology.kubernetes.io/zone"
+# The label with the name of a pool, on its nodes and on its token.
+POOL = "kubeadm.ha/pool"
+POOL_APPROVER = "pool-approver.service"
+POOL_APPROVER_UNIT = f"/etc/systemd/system/{POOL_APPROVER}"
+# Not below /opt/kubeadm-ha, where a new file makes site.yml prepare the host again.
+POOL_PROGRAMS = "/opt/kubeadm-ha-pools"
 POD_LOGS = "/var/log/pods"
 
 # The files of the security profile, and the beginning of the names of the volumes that this collection adds.

@@ -7,7 +7,10 @@ from __future__ import annotations
 
 import ipaddress
 import re
+from collections.abc import Mapping
 from typing import Any
+
+from . import constants
 
 _LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
 _DNS_NAME = re.compile(rf"{_LABEL}(\.{_LABEL})*")
@@ -45,3 +48,15 @@ def is_loopback_endpoint(text: str) -> bool:
     """Whether it is a loopback address with a port, such as ``127.0.0.1:7445`` or ``[::1]:7445``."""
     match = re.fullmatch(r"(?:(127\.[0-9.]+)|\[(::1)]):([1-9][0-9]{0,4})", text)
     return bool(match and find_address(match[1] or match[2]) and int(match[3]) < 65536)
+
+
+def pool_in(node: str) -> str:
+    """The pool in a node name such as ``batch-10-0-4-7``, or empty for a name of another form."""
+    match = re.fullmatch(r"(.+)(-[0-9]+){4}", node)
+    return match[1] if match else ""
+
+
+def pool_of(metadata: Mapping[str, Any]) -> str:
+    """The pool of a node, or empty. Some clouds give such names to all hosts, so the label has to agree."""
+    pool = (metadata.get("labels") or {}).get(constants.POOL)
+    return pool if pool and pool == pool_in(metadata["name"]) else ""

@@ -17,7 +17,7 @@ import shutil
 import socket
 from typing import Any
 
-from .._common import constants, pod_manifest, yaml_text
+from .._common import constants, names, pod_manifest, yaml_text
 from .._common.files import finish_together, read_text, write_atomic, write_together
 from .._common.https_json import RequestFailed
 from .._common.problems import Problem, Refusal
@@ -54,6 +54,7 @@ def look() -> dict[str, Any]:
         - ``signers``: by path, the key identifier of the CA that signed the certificate.
         - ``node``: the name of the node, or empty.
         - ``nodes``: the names of the cluster's nodes; empty if this host has no API server that answers.
+        - ``pool_nodes``: those of them that belong to pools, if there are any.
         - ``published``: the CAs that joining nodes get from this API server; PEM or empty.
     """
     signed = {path for path, renewal in expiry.BY_KUBEADM.items() if renewal.authority == pki.CLUSTER_CA}
@@ -104,7 +105,7 @@ def _cluster() -> dict[str, Any]:
     """The nodes and the published CAs from this host's own API server."""
     try:
         api = kube_api.local_admin(5.0)
-        nodes = [node["metadata"]["name"] for node in api.get(api_servers.NODES)["items"]]
+        nodes = [node["metadata"] for node in api.get(api_servers.NODES)["items"]]
         info = api.find(kube_api.CLUSTER_INFO)
     except (RequestFailed, ValueError):
         return {"nodes": [], "published": ""}
@@ -112,7 +113,9 @@ def _cluster() -> dict[str, Any]:
         published = _readable(kubeconfig.parse(info["data"]["kubeconfig"]).ca) if info else ""
     except (KeyError, ValueError):  # a cluster that nodes cannot join with a token
         published = ""
-    return {"nodes": nodes, "published": published}
+    found = {"nodes": [node["name"] for node in nodes], "published": published}
+    of_pools = [node["name"] for node in nodes if names.pool_of(node)]
+    return {**found, "pool_nodes": of_pools} if of_pools else found
 
 
 def next_ca() -> str:

@@ -30,6 +30,7 @@ from .._kubernetes import dns as cluster_dns
 from .._load_balancer import local_proxy
 from .._networks import calico
 from .._node import own_node, static_pods
+from . import pool_facts
 
 _OBJECTS_OF_PHASES = (
     "/api/v1/namespaces/kube-public/configmaps/cluster-info",
@@ -55,7 +56,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         - ``subnets``, ``etcd``, ``network``: see ``cluster_subnets``, ``cluster_etcd`` and ``cluster_network``.
         - ``dns``: see ``dns.describe``.
         - ``versions``: see ``components.describe``; empty without a version.
-        - ``settings``: see ``cluster_settings``; empty without a version.
+        - ``settings``: see ``cluster_settings`` and ``pool_facts.if_used``; empty without a version.
         - ``servers``: see ``published_servers``; empty without a version.
         - ``permits_proxies``: this host has a proxy, and the proxies may read the control planes.
         - ``user_bindings``: see ``users.Bound``; empty without a version.
@@ -70,7 +71,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         dns = cluster_dns.describe(api.get(cluster_dns.PODS)["items"], nodes)
         kube_proxy = api.find(components.KUBE_PROXY) if version else None
         running_versions = version and components.describe(configuration, api.get(components.PODS)["items"], kube_proxy)
-        settings = cluster_settings(api, version, kube_proxy) if version else {}
+        settings = cluster_settings(api, version, kube_proxy) | pool_facts.if_used(api, nodes) if version else {}
         servers = published_servers(api, kube_proxy=bool(kube_proxy)) if version else {}
         permits_proxies = bool(local_proxy.installed()) and bridge.is_applied(api, bridge.OF_PROXIES)
         user_bindings = [binding.as_dict() for binding in users.bound(api)] if version else []

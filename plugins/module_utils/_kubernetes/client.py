@@ -12,7 +12,7 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any
 
-from .._common import constants, repeated
+from .._common import constants, names, repeated
 from .._common.files import read_text
 from .._common.https_json import (
     Document,
@@ -234,5 +234,6 @@ def describe_node(node: Document) -> dict[str, Any]:
         "pod_cidr": node.get("spec", {}).get("podCIDR"),
         "drained": metadata.get("annotations", {}).get(constants.DRAINED) in constants.PLAYBOOK_OWNERS,
         **({"zone": zone} if (zone := metadata.get("labels", {}).get(constants.ZONE)) else {}),
+        **({"pool": pool} if (pool := names.pool_of(metadata)) else {}),
         **({"hook": hook} if (hook := metadata.get("annotations", {}).get(constants.OPEN_HOOK)) else {}),
     }

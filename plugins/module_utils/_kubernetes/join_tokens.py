@@ -12,6 +12,7 @@ import base64
 import datetime
 import re
 import secrets
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from .._common.https_json import Document
@@ -22,6 +23,7 @@ _CA_HASH = re.compile(r"sha256:[0-9a-f]{64}", re.IGNORECASE)
 # The form of expiration times in the Secrets of tokens (RFC 3339, UTC).
 TIME = "%Y-%m-%dT%H:%M:%SZ"
 _GROUP = "system:bootstrappers:kubeadm:default-node-token"
+SECRET_TYPE = "bootstrap.kubernetes.io/token"
 SECRETS = "/api/v1/namespaces/kube-system/secrets"
 # kubeadm uploads the shared certificates to this Secret. All runs share it.
 UPLOADED = f"{SECRETS}/kubeadm-certs"
@@ -77,7 +79,9 @@ def check_ca_hash(text: str) -> None:
         )
 
 
-def token_secret(token: Token, expires: datetime.datetime, description: str) -> Document:
+def token_secret(
+    token: Token, expires: datetime.datetime, description: str, groups: Sequence[str] = (_GROUP,)
+) -> Document:
     """The Secret of a token that is valid until ``expires`` (UTC)."""
     values = {
         "token-id": token.id,
@@ -86,13 +90,13 @@ def token_secret(token: Token, expires: datetime.datetime, description: str) -> 
         "description": description,
         "usage-bootstrap-authentication": "true",
         "usage-bootstrap-signing": "true",
-        "auth-extra-groups": _GROUP,
+        "auth-extra-groups": ",".join(groups),
     }
     return {
         "apiVersion": "v1",
         "kind": "Secret",
         "metadata": {"name": f"bootstrap-token-{token.id}", "namespace": "kube-system"},
-        "type": "bootstrap.kubernetes.io/token",
+        "type": SECRET_TYPE,
         "data": {key: base64.b64encode(value.encode()).decode() for key, value in values.items()},
     }
 

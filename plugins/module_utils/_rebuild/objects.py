@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from .._common import constants
 from .._etcd import protobuf
 from .._kubernetes import kubeconfig
 
@@ -54,6 +55,8 @@ def node(value: bytes) -> dict[str, Any]:
         "subnets": [text.decode() for text in _values_at(value, _SPEC, _POD_CIDRS)],
         "machine_id": b"".join(_values_at(value, _STATUS, _NODE_INFO, _MACHINE_ID)).decode(),
     }
+    if pool := labels(value).get(constants.POOL.encode()):
+        summary["pool"] = pool.decode()
     return summary if is_readable(value) else {}
 
 

@@ -21,7 +21,7 @@ from .._state.unfinished import DRAIN, RESTORE, Unfinished
 
 # Not reset.yml and remove_node.yml: advice names them only as a choice for a person.
 _PLAYBOOK = re.compile(
-    r"\b(recover|site|upgrade|reboot|certificates|encryption|etcd_maintenance)(?:\.yml| -i INVENTORY)"
+    r"\b(recover|site|upgrade|reboot|certificates|encryption|etcd_maintenance|pools)(?:\.yml| -i INVENTORY)"
 )
 _VARIABLE = re.compile(r"(?:-e|with) ([a-z]+_\w+)=([^\s,]*[^\s,.])")
 # No command helps, until a person has changed the input.
@@ -57,6 +57,8 @@ def _command_in(text: str, operation: str) -> Command | None:
 
     "Run site.yml with -e a_b=c" names another playbook. "Add -e a_b=c" repeats the present one with this variable.
     """
+    if "remove_node.yml -e " in text:
+        return None  # its variable is not one for the present playbook
     playbook = _PLAYBOOK.search(text)
     first_variable = _VARIABLE.search(text)
     assignments = _VARIABLE.findall(text)

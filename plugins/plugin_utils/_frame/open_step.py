@@ -75,6 +75,8 @@ def check_input(run: Run) -> None:
             Display().display(f"Hosts in the group {records.DEAD}, which this run does not contact: {some(dead)}")
     else:
         refuse(list(lost_settings.removed(run.inventory.given_names)))
+        if run.applies_plan:
+            refuse(safeguards.errors(run.name, run.inventory))
     if run.record.names_misspelt:
         for line in report(run.inventory.misspelt(unknown=True)):
             output.show(line)

@@ -104,7 +104,9 @@ def begin(made: Rolling, state: State) -> Observation | None:
         name for name in cluster.nodes.keys() - made.dead if cluster.nodes[name]["control_plane"]
     )
     made.cordoned = cordoned(cluster)
-    made.nodes = sorted(cluster.nodes.keys() - down - made.dead)
+    # An autoscaler can remove these at any time, so no step waits for them.
+    of_pools = {name for name, node in cluster.nodes.items() if "pool" in node}
+    made.nodes = sorted(cluster.nodes.keys() - down - made.dead - of_pools)
     made.members = verdicts.healthy_voters(state.members)
     made.warnings += [_not_back(name) for name in made.cordoned if name in down and name in made.names.values()]
     return cluster

@@ -16,6 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import verd
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
 
 from .._state import conflicts
+from .._subjects import pools
 from .._subjects.control_plane import certificates as renewal
 from .._subjects.hosts import machine_checks
 from .finding import FAIL, PASS, UNKNOWN, WARN, Finding, NotObserved, State, check, each
@@ -214,8 +215,8 @@ def skew(state: State) -> Iterator[Finding]:
     server_versions = sorted({version for text in version_by_host.values() if (version := versions.find(text))})
     if not server_versions:
         raise NotObserved("no pod of the control plane with a version")
-    action = "Run upgrade.yml."
     for name, node in state.api.nodes.items():
         kubelet = versions.find(node["kubelet"])
         if kubelet and (rule := versions.kubelet_rule(kubelet, server_versions[0])):
+            action = pools.NEW_MACHINES if "pool" in node else "Run upgrade.yml."
             yield Finding(FAIL, Problem(state.host_of(name), "kubelet", str(kubelet), rule, action, "VersionSkew"))

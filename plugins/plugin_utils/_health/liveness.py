@@ -17,6 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import lead
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import static_pods
 
 from .._state import conflicts, unfinished
+from .._subjects import pools
 from .._subjects.hosts import host_changes
 from .finding import FAIL, PASS, UNKNOWN, WARN, Finding, State, check, each
 
@@ -126,7 +127,10 @@ def nodes(state: State) -> Iterator[Finding]:
         for kind, message in conditions.items():
             if kind == "Ready":
                 found = f"a node that is not Ready ({message})"
-                yield Finding(FAIL, verdicts.not_ready(host, name, found, repair=state.repair_of(name)))
+                problem = verdicts.not_ready(host, name, found, repair=state.repair_of(name))
+                if "pool" in state.api.nodes.get(name, {}):
+                    problem = replace(problem, action=f"If its machine is gone, run {pools.removal([name])}.")
+                yield Finding(FAIL, problem)
             else:
                 yield Finding(FAIL, Problem(host, "node", f"{kind} ({message})", "no problem", action, "NodeCondition"))
     for name in state.cluster.cordoned:

@@ -67,7 +67,7 @@ def check(
         groups: inventory names by group: control_plane, workers, load_balancers, etcd.
         of_hosts: by inventory name, the configurations (``kubeadm_input.OF_HOSTS``) that a host has of its own.
     """
-    wrong_version = _version(variables["cluster_kubernetes_version"])
+    wrong_version = check_version(variables["cluster_kubernetes_version"])
     of_kubeadm = kubeadm_input.check_all(variables, of_hosts or {})
     return [
         *wrong_version,
@@ -294,7 +294,7 @@ def check_proxy(host: str, proxy: Mapping[str, Any]) -> list[Problem]:
     return problems
 
 
-def _version(value: Any) -> list[Problem]:
+def check_version(value: Any) -> list[Problem]:
     wanted = f"1.x.y, from 1.{versions.OLDEST_MINOR} to 1.{versions.NEWEST_MINOR}"
     if value is None:
         action = "Set it in the inventory, such as '1.36.2'."

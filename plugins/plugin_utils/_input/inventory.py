@@ -39,6 +39,7 @@ from . import (
     lost_values,
     passed_through,
     pod_network,
+    pools,
     proxied_registries,
     security,
     shared_values,
@@ -508,7 +509,7 @@ class Inventory:
 
     def unused_groups(self, groups: Mapping[str, Collection[str]]) -> tuple[list[Problem], list[Problem]]:
         """The errors and warnings on those of Ansible's groups that no playbook uses."""
-        return cluster_input.unused_groups({**groups, **self.groups}, (*GROUPS, "cluster_dead"))
+        return cluster_input.unused_groups({**groups, **self.groups}, (*GROUPS, "cluster_dead", pools.IMAGE_GROUP))
 
     @property
     def dead(self) -> frozenset[str]:

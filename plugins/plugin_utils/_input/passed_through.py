@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
 
-from . import advice, backup, coredns, documents, limits, pem, schedules, security, setting_names
+from . import advice, backup, coredns, documents, limits, pem, pools, schedules, security, setting_names
 from .charts import chart_checks
 from .manifests import entry as manifest_entry
 
@@ -280,6 +280,7 @@ _CHECKS: dict[str, Callable[[str, Any], Problems]] = {
     "cluster_kubelet_certificate_names": security.check_certificate_names,
     "cluster_oidc": security.check_oidc,
     "cluster_patches": _check_patches,
+    "cluster_pools": pools.check,
     "cluster_proxy": _check_proxy,
     "cluster_registry_mirrors": _check_mirrors,
     "cluster_removed_settings": setting_names.check,

@@ -163,6 +163,22 @@ HEALTH = {
     "health_waivers": Option("dict", "By code, the reason to accept its findings.", default={}),
 }
 
+POOLS = {
+    "pools_revoke": Option(
+        "str",
+        "The pools whose token is revoked: a list, or text with commas. Each gets a new token and new user data.",
+        default="",
+        default_text="none",
+        version_added="2.0.0",
+    ),
+    "pools_directory": Option(
+        "str",
+        "The folder on the controller for the user data. A relative path begins at the folder of the inventory.",
+        default=".pools",
+        version_added="2.0.0",
+    ),
+}
+
 REMOVE_NODE = {
     "remove_node_name": Option(
         "raw", "The host's inventory name or node name. For several hosts, a list, or text with commas.", required=True

@@ -22,6 +22,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import KUBELET_REQUESTED_SERVING
 
+from ..._subjects import pools
+
 TRUST, SIGN, REMOVE = 1, 2, 3
 STAGES = {
     TRUST: "trust both CAs",
@@ -45,6 +47,7 @@ class Trust:
         node: the name of the node.
         nodes: the cluster's nodes; none if the host has no API server that answers.
         published: the CAs that joining nodes get from this API server.
+        pool_nodes: those of the nodes that belong to pools.
     """
 
     ca: tuple[x509.Certificate, ...]
@@ -55,6 +58,7 @@ class Trust:
     node: str = ""
     nodes: frozenset[str] = frozenset()
     published: tuple[x509.Certificate, ...] = ()
+    pool_nodes: frozenset[str] = frozenset()
 
     @classmethod
     def from_result(cls, result: Mapping[str, Any], authority_keys: Iterable[str]) -> Trust | None:
@@ -70,6 +74,7 @@ class Trust:
             node=result["node"],
             nodes=frozenset(result["nodes"]),
             published=tuple(x509.parse_all(result["published"])) if result["published"] else (),
+            pool_nodes=frozenset(result.get("pool_nodes", ())),
         )
 
     def trusts(self, ca: x509.Certificate) -> bool:
@@ -251,10 +256,12 @@ def _unknown_nodes(hosts: Mapping[str, Trust]) -> list[Problem]:
         action = "See the kubelet's journal on the control planes."
         return [Problem(CLUSTER, "API servers", "none that answers", "one", action, "NoAPIServer")]
     action = "Run this for all hosts, without --limit. Add the host to the inventory. If it is dead, run recover.yml."
-    return [
+    of_pools = frozenset().union(*(trust.pool_nodes for trust in hosts.values()))
+    problems = [
         Problem(node, "node", "none of the hosts of this run", "one of them", action, "NotInInventory")
-        for node in sorted(nodes - {trust.node for trust in hosts.values()})
+        for node in sorted(nodes - of_pools - {trust.node for trust in hosts.values()})
     ]
+    return [*problems, pools.against_ca_rotation(of_pools)] if of_pools else problems
 
 
 def _confused(known: Mapping[str, x509.Certificate]) -> Problem:

@@ -12,7 +12,7 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
 
 from ..._frame import advice
-from ..._health import attempts, backups, causes, checks, formats, pod_checks, preset_checks, report, restorable
+from ..._health import attempts, backups, causes, checks, formats, pod_checks, pools, preset_checks, report, restorable
 from ..._health.finding import FAIL, UNKNOWN, WARN, Finding, each
 from ..._input import codes
 from . import known_faults
@@ -47,6 +47,7 @@ def evaluate(request: Request) -> Evaluation:
     findings += list(known_faults.findings(state, findings))
     findings += _probe_findings(request)
     findings += _backup_findings(request)
+    findings += pools.findings(state, request.declared_pools, request.now.timestamp())
 
     health = report.make(state, findings, request.cluster_name, request.waivers, request.now)
     problems = [finding.problem for finding in findings]

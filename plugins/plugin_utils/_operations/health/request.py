@@ -9,7 +9,7 @@ import datetime
 import os
 import time
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
@@ -20,6 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import archiv
 from ..._frame import action, backup_settings
 from ..._health import restorable
 from ..._health.finding import Finding, State
+from ..._input import pools
 from ..._input.inventory import Inventory
 from ..._state import in_force
 from ..site import default_enforcer
@@ -77,6 +78,7 @@ class Request:
         probes: None for a run without probe pods.
         waivers: the value of ``health_waivers``.
         fail_on: the value of ``health_fail_on``.
+        declared_pools: those of ``cluster_pools``.
     """
 
     state: State
@@ -87,6 +89,7 @@ class Request:
     waivers: Mapping[str, Any]
     fail_on: str
     now: datetime.datetime
+    declared_pools: Mapping[str, pools.Pool] = field(default_factory=dict)
 
 
 def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Any) -> Request:
@@ -119,6 +122,7 @@ def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Any)
         waivers=options["waivers"],
         fail_on=options["fail_on"],
         now=datetime.datetime.now(datetime.timezone.utc),
+        declared_pools=pools.of(inventory.cluster[pools.VARIABLE]),
     )
 
 

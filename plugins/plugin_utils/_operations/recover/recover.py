@@ -636,13 +636,15 @@ def _check_unlisted(diagnosis: Examination) -> None:
         title, evidence = f"node {name}", "Ready" if node["ready"] else "not Ready"
         if name in forget and node["ready"]:
             diagnosis.made.refusals.append(_alive(title))
-        if name in names:
+        if name in names or ("pool" in node and node["ready"]):
             continue
         if name in forget and not node["ready"]:
             diagnosis.nodes_out.add(name)
             diagnosis.report(NOT_IN_INVENTORY, title, evidence, "The run deletes it, because recover_forget has it.")
         else:
             remedy = _how_to_forget(wanted, name, alive=node["ready"])
+            if "pool" in node:
+                remedy = f"It belongs to a pool. If its machine is gone, remove it with -e recover_forget={name}."
             diagnosis.report(NOT_IN_INVENTORY, title, evidence, remedy, repaired=False)
 
 

@@ -333,7 +333,8 @@ def _api_host(run: Run) -> ErrorsAndWarnings:
 
 
 def _unlisted_nodes(run: Run) -> ErrorsAndWarnings:
-    outside = sorted(run.source.nodes.keys() - {observation.node_name for observation in run.nodes.values()})
+    without_pool = {name for name, node in run.source.nodes.items() if "pool" not in node}
+    outside = sorted(without_pool - {observation.node_name for observation in run.nodes.values()})
     # A limited run does not check every host, so it cannot determine which nodes are missing from the inventory.
     is_limited = run.wanted.details.dead or not run.wanted.scope >= run.wanted.control_plane | run.wanted.workers
     if not outside or is_limited:

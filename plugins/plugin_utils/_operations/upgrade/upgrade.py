@@ -38,6 +38,7 @@ from ..._input.wanted import Wanted
 from ..._state import conflicts, etcd_views
 from ..._state.findings import FAIL, WARN, Finding, each
 from ..._state.observation import Observation
+from ..._subjects import pools
 from ..._subjects.bundle import downloads, software
 from ..._subjects.control_plane import etcd_hosts, etcd_versions, removed_settings, settings
 from ..._subjects.hosts import machine_checks
@@ -258,7 +259,9 @@ def _plan_kubelets(made: Upgrade, state: State, cluster: Observation) -> None:
         if version > wanted.version:
             found.append(_downgrade(f"node {name}", "kubelet", version, wanted.version))
         elif rule := versions.kubelet_rule(version, wanted.version):
-            found.append(_left_behind(name, version, wanted.version, rule))
+            problem = _left_behind(name, version, wanted.version, rule)
+            found.append(replace(problem, action=pools.NEW_MACHINES) if "pool" in node else problem)
+    made.warnings += pools.outdated_images(cluster, made.current or wanted.version, wanted.version)
     for host in sorted(wanted.scope & made.names.keys()):
         node = cluster.nodes.get(made.names[host])
         if (problems := rolling.without_node(state, host)) or node is None:

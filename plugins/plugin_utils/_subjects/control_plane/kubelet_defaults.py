@@ -101,6 +101,13 @@ def of_new_node(node: Observation, own: Own) -> Document:
     return defaults
 
 
+def by_memory(own: Own) -> dict[int, Document]:
+    """Return ``of_new_node`` for machines that no run sees, by the least bytes of memory that they have."""
+    least_sizes = [0, *(int(limit * (1 << 30)) for limit, _memory, _pids in _SIZES[:-1])]
+    machines = {size: Observation("", "", machine={"memory_mb": size // 1_000_000 + 1}) for size in least_sizes}
+    return {size: of_new_node(machine, own) for size, machine in machines.items()}
+
+
 def of_running_node(node: Observation, own: Own, present: Mapping[str, Any]) -> Document:
     """Return those of ``of_new_node`` for which its pods leave room. ``present`` is its configuration."""
     defaults = of_new_node(node, own)

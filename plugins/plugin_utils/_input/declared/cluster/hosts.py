@@ -20,6 +20,15 @@ LABELS = {
     ),
 }
 
+POOLS = {
+    "cluster_pools": Variable(
+        dict,
+        "[Pools of workers that join by themselves](operations/pools.md), by name. Each has `addresses`, and can have "
+        "`labels`, `taints`, `kubelet` and `token_hours`. `pools.yml` applies it.",
+        shared=True,
+    ),
+}
+
 HOSTS = {
     "cluster_iptables": Variable(
         str,

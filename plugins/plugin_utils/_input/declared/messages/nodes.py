@@ -196,4 +196,17 @@ CODES = {
         "Control planes have different versions, or they do not support a kubelet. Or an upgrade is unfinished.",
         "Run `upgrade.yml`. If a system update has installed the kubelet, install the former one again.",
     ),
+    "Pool": Code(
+        "The cluster cannot guard a [pool](operations/pools.md) as the inventory declares it, or the nodes of a pool "
+        "are in the way of an operation.",
+        "Do what the message says. `journalctl -u pool-approver` on a control plane shows why a machine cannot join.",
+    ),
+    "PoolImage": Code(
+        "A pool needs an image with the cluster's version of Kubernetes, or a host cannot become such an image.",
+        "[Prepare an image](operations/pools.md#prepare-an-image) on a new machine.",
+    ),
+    "PoolToken": Code(
+        "The token of a pool expires soon, or no machine can join with it.",
+        "Run `pools.yml` [on a schedule](operations/pools.md#renew-and-revoke-tokens).",
+    ),
 }

@@ -17,6 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_pol
 
 from ...._input.wanted import Wanted
 from ...._state.observation import Observation
+from ...._subjects import pools
 from . import plan, steps
 from .plan import Restore
 
@@ -38,7 +39,18 @@ def lines(restore: Restore, now: float) -> list[str]:
         differences = list(_differences(restore)) or ["none"]
         printed.append(f"  Differences between {source.title} and the restored cluster")
         printed += [f"    {line}" for line in differences]
-    return printed
+    return printed + _of_pools(restore)
+
+
+def _of_pools(restore: Restore) -> list[str]:
+    names = {*pools.nodes_by_pool(restore.source.nodes)}.union(*map(pools.in_cluster, restore.observations.values()))
+    if not names:
+        return []
+    return [
+        f"  Pools ({listed(sorted(names))}): the run does not contact their machines",
+        "    Replace the machines that joined later, and those whose nodes leave.",
+        "    Tokens that were revoked later are valid again. Afterwards, run pools.yml with pools_revoke.",
+    ]
 
 
 def _age(seconds: float) -> str:

@@ -1,0 +1,22 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Prints the pools and the plan of pools.yml, and returns it for the next plays."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import PlanAction, publish
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.pools import request
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.pools.plan import plan
+
+
+class ActionModule(PlanAction):
+    """See playbooks/_pools/tasks/plan.yml."""
+
+    OPTIONS = request.OPTIONS
+
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        return publish(plan(request.read(options, task_vars, self._templar)))
