@@ -1,0 +1,3 @@
+---
+- name: Prepare an image for pools
+  ansible.builtin.import_playbook: kubeadm.ha.pool_image

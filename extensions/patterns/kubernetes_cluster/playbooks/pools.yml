@@ -1,0 +1,3 @@
+---
+- name: Keep the pools and their tokens
+  ansible.builtin.import_playbook: kubeadm.ha.pools
