@@ -37,6 +37,7 @@ from ..._state import conflicts, etcd_views, node_registration, split_brain
 from ..._state.findings import FAIL, WARN, Finding
 from ..._state.observation import Observation
 from ..._state.unfinished import cordoned, left_cordoned
+from ..._subjects import pools
 from ..._subjects.bundle import downloads
 from ..._subjects.control_plane import certificates, etcd_hosts, etcd_versions, settings
 from ..._subjects.hosts import host_changes, host_software, machine_checks, open_firewalls
@@ -342,6 +343,15 @@ def _unlisted_nodes(run: Run) -> ErrorsAndWarnings:
     found = f"{listed(outside)} in the cluster, but not in the inventory"
     action = "They stay in the cluster. To remove them, run remove_node.yml."
     return [], [Problem(CLUSTER, "nodes", found, "all nodes in the inventory", action, "NotInInventory")]
+
+
+def _pools(run: Run) -> ErrorsAndWarnings:
+    """Only pools.yml installs the approver on a control plane, and keeps the addresses of hosts from the pools."""
+    joining = sorted(build.joining(run.plan))
+    if not joining or not pools.in_cluster(run.source):
+        return [], []
+    found, expected = f"rules that do not know {listed(joining)}", "rules for all hosts"
+    return [], [Problem(CLUSTER, "pools", found, expected, "Afterwards, run pools.yml.", "Pool")]
 
 
 # What the steps need.
@@ -781,6 +791,7 @@ OF_MEMBERS: tuple[Check, ...] = (
     _moved_endpoint,
     _api_host,
     _unlisted_nodes,
+    _pools,
 )
 # These run whenever steps are planned, also for a new cluster. Most checks of a host belong here.
 OF_STEPS: tuple[Check, ...] = (

@@ -1223,3 +1223,12 @@ def test_ignored_check_is_a_warning() -> None:
     assert lifted.refusals == []
     (warning,) = [problem for problem in lifted.warnings if problem.code == "NumCPU"]
     assert (warning.host, warning.found) == (CLUSTER, f"{refused.refusals[0].found} on cp1, cp2, cp3")
+
+
+def test_nodes_of_pools_are_no_warning_but_a_new_host_needs_their_playbook() -> None:
+    cluster = SimulatedCluster(3, 1).converge()
+    cluster.nodes["batch-192-0-2-7"] = {**cluster.nodes["w1"], "address": "192.0.2.7", "pool": "batch"}
+    assert not cluster.plan().warnings
+    cluster.hosts["w1"] = SimulatedCluster(3, 1).hosts["w1"]
+    del cluster.nodes["w1"]
+    assert only(cluster.plan().warnings).code == "Pool"

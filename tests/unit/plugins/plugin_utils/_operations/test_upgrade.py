@@ -554,3 +554,17 @@ def test_hosts_pull_the_images_of_each_version_from_the_registry_of_the_cluster(
     assert found["w1"] == [f"registry.example.com:5000/k8s/kube-proxy:v1.{minor}.9" for minor in (34, 35)]
     assert (len(found["cp1"]), len(found["cp2"])) == (5, 8)
     assert "w1" not in new_version.pulls(replace(source, versions={}), *asked)  # Cilium can replace kube-proxy
+
+
+def test_pool_limits_the_target_but_no_step_waits_for_its_nodes() -> None:
+    def with_pool(kubelet: str) -> upgrade.Upgrade:
+        cluster = Cluster.of("1.35.6")
+        nodes = cluster.looks()["cp1"].nodes
+        of_pool = {**nodes["w1"], "kubelet": kubelet, "pool": "batch"}
+        return replace(cluster, more={"nodes": {**nodes, "batch-192-0-2-7": of_pool}}).decide("1.36.2")
+
+    made = with_pool("v1.33.4")
+    assert (made.refusals, [warning.code for warning in made.warnings]) == ([], ["PoolImage"])
+    assert "batch-192-0-2-7" not in made.nodes
+    (refusal,) = with_pool("v1.32.4").refusals
+    assert refusal.code == "KubeletVersion" and "pool_image.yml" in refusal.action
