@@ -5,3 +5,5 @@ major_changes:
 minor_changes:
   - health - checks the tokens, the approver and the admission policy of pools. The nodes of pools are no ``NotInInventory`` warning.
   - upgrade - says when a pool needs a new image. The plans of a restore and of a rotation of the CA say what happens to pools.
+bugfixes:
+  - recover - restores a snapshot that was taken while a bootstrap token was valid.

@@ -92,7 +92,7 @@ class Cluster(Site):
         if "no restore needed" not in diagnosis.output:
             needs_attention(diagnosis)
         assert diagnosis.changes == set()
-        assert "Steps" in diagnosis.output, diagnosis.output
+        assert "Step for" in diagnosis.output, diagnosis.output
         return {
             **given,
             "recover_apply": True,

@@ -99,8 +99,18 @@ def _tainted(node: bytes, key: bytes, value: bytes = b"") -> bytes:
 
 
 def with_server(value: bytes, server: str) -> bytes:
-    """Return this ConfigMap with another server in its kubeconfig."""
-    return _changed(value, (_DATA, 2), lambda text: kubeconfig.with_server(text.decode(), server).encode())
+    """Return this ConfigMap with another server in its kubeconfig.
+
+    cluster-info also has a signature for each bootstrap token. The controller manager renews these itself.
+    """
+
+    def changed_entry(entry: bytes) -> bytes:
+        fields = protobuf.message(entry)
+        if fields[1].startswith(b"jws-kubeconfig-"):
+            return entry
+        return _field(1, fields[1]) + _field(2, kubeconfig.with_server(fields.get(2, b"").decode(), server).encode())
+
+    return _changed(value, (_DATA,), changed_entry)
 
 
 def _changed(value: bytes, path: tuple[int, ...], change: Callable[[bytes], bytes | None]) -> bytes:
