@@ -150,7 +150,8 @@ def _upgrade(observations: Observations, cluster: Observation) -> Iterator[Unfin
     target = max(filter(None, map(versions.find, all_versions)), default=None)
     # Older kubelets are supported, and usual in a cluster that was taken over. Only upgrades leave such snapshots.
     if any(observation.etcd.snapshots for observation in observations.values()):
-        parts |= {f"the kubelet of {name}": node["kubelet"] for name, node in cluster.nodes.items() if node["ready"]}
+        upgraded = {name: node for name, node in cluster.nodes.items() if node["ready"] and "pool" not in node}
+        parts |= {f"the kubelet of {name}": node["kubelet"] for name, node in upgraded.items()}
         parts["kube-proxy"] = cluster.versions.get("kube_proxy")
     if not target:
         return

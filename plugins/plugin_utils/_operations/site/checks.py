@@ -95,7 +95,7 @@ class Run:
         """Return whether this repairs a cluster in which only some parts have the inventory's version."""
         if not self.wanted.details.recovers:
             return False
-        version_texts = [node["kubelet"] for node in self.source.nodes.values()]
+        version_texts = [node["kubelet"] for node in self.source.nodes.values() if "pool" not in node]
         version_texts += [
             observation.programs.get("kubeadm", {}).get("version")
             for observation in self.with_kubelet.values()
