@@ -505,6 +505,12 @@ CASES = [
         book="playbooks/snapshot.yml",
     ),
     Case(
+        "a pool with the address of a host in place of a subnet",
+        ("cluster_pools.batch.addresses: found", "[InvalidVariable]"),
+        arguments=("-e", '{"cluster_pools": {"batch": {"addresses": ["10.0.4.7/24"]}}}'),
+        book="playbooks/pools.yml",
+    ),
+    Case(
         "self-hosting with a unit in its timeout",
         ("cluster: self_hosting_timeout_seconds: found 5m, expected whole seconds, such as 300 [InvalidVariable].",),
         arguments=("-e", "self_hosting_timeout_seconds=5m"),

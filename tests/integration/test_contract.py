@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.records import A
 
 BOOKS = sorted(path.stem for path in ROOT.glob("playbooks/*.yml"))
 OFFLINE = ("artifacts", "bundle")
-NO_LIMIT = ("recover", "remove_node", "replace", "self_hosting", "take_over_etcd")
+NO_LIMIT = ("pools", "recover", "remove_node", "replace", "self_hosting", "take_over_etcd")
 CLUSTER = "[control_plane]\ncp1\ncp2\ncp3\n[workers]\nw1\n"
 OPTIONS = {
     "certificates": {"certificates_renew": True},
@@ -48,6 +48,8 @@ class Outcome:
 
 def run(folder, book, groups, *argv, options=None):
     options = OPTIONS if options is None else options
+    if book == "pool_image":  # it works on hosts outside of the cluster
+        groups = groups.replace("[control_plane]", "[pool_images]")
     ssh, attempts = folder / "ssh", folder / "attempts"
     attempts.touch()
     ssh.write_text(f'#!/bin/sh\necho "$@" >>{attempts}\nexit 255\n')
@@ -77,7 +79,7 @@ def test_no_hosts_is_an_error(tmp_path, book):
     done = run(tmp_path, book, "" if book == "export" else "[masters]\ncp1\n")
     assert (done.code != 0, done.result["status"], done.result["next"], done.attempts) == (True, "refused", None, "")
     assert "[MissingHosts]" in done.output
-    assert "The inventory has masters." in done.output or book in ("export", "open_snapshot")
+    assert "The inventory has masters." in done.output or book in ("export", "open_snapshot", "pool_image")
 
 
 @by_book
@@ -94,7 +96,7 @@ def test_dead_host_is_not_contacted_and_unreachable_ones_end_the_run(tmp_path, b
     assert done.code != 0 or book in OFFLINE
     if OPERATIONS[book].changes:
         assert done.result["status"] == "refused"
-        assert book == "recover" or done.result["next"]["playbook"] == "recover"
+        assert book in ("recover", "pool_image") or done.result["next"]["playbook"] == "recover"
 
 
 @pytest.mark.parametrize("book", [book for book in BOOKS if OPERATIONS[book].changes not in (NEVER, ALWAYS)])

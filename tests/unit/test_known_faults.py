@@ -14,7 +14,7 @@ plugin_utils/_health/*.py module_utils/_inspection/*.py plugin_utils/_state/*.py
 plugin_utils/_frame/action.py plugin_utils/_subjects/hosts/*.py plugin_utils/_subjects/network/*.py
 plugin_utils/_subjects/control_plane/etcd_hosts.py plugin_utils/_subjects/control_plane/changed_settings/*.py
 plugin_utils/_subjects/control_plane/certificates.py module_utils/_etcd/external.py
-module_utils/_snapshot/restore_tool.py
+module_utils/_snapshot/restore_tool.py plugin_utils/_subjects/pools.py
 """
 PLANS = "plugin_utils/_[os]*/**/*.py action/**/*_plan.py module_utils/_workloads/forecast.py"
 NO_FAULTS = {

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import base64
 import datetime
+import itertools
 import json
 import runpy
 import sys
@@ -79,15 +80,13 @@ def test_only_a_plain_request_of_a_kubelet_names_a_node():
         assert APPROVER["requested_node"](wrong) == ""
 
 
-@given(
-    st.sampled_from(["batch", "gpu", "batch-1", ""]),
-    st.sampled_from(["192-0-2", "192-0-3", "192-0", "192-00-2"]),
-    st.sampled_from(["5", "7", "07", "127", "128", "256", "x", "7-7", ""]),
-)
-def test_token_gets_only_the_free_addresses_of_its_pool(pool, subnet, number):
-    name = f"{pool}-{subnet}-{number}"
-    allowed = {f"batch-192-0-2-{last}" for last in range(128) if last != 5}
-    assert (objection(name) == "") == (name in allowed)
+def test_token_gets_only_the_free_addresses_of_its_pool():
+    parts = itertools.product(
+        ["batch", "gpu", "batch-1", ""],
+        ["192-0-2", "192-0-3", "192-0", "192-00-2"],
+        ["5", "7", "07", "127", "128", "256", "x", "7-7", ""],
+    )
+    assert [name for name in map("-".join, parts) if not objection(name)] == [NAME, "batch-192-0-2-127"]
 
 
 @pytest.mark.parametrize(

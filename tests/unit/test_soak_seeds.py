@@ -26,7 +26,7 @@ def test_six_seeds_have_every_operation_fault_and_kind_of_cluster(first):
 
 def test_every_playbook_for_a_running_cluster_is_an_operation():
     books = {path.stem for path in (Path(__file__).parents[2] / "playbooks").glob("*.yml")}
-    assert books - {"artifacts", "bundle", "open_snapshot", "plan"} == {*OPERATIONS.values()}
+    assert books - {"artifacts", "bundle", "open_snapshot", "plan", "pool_image"} == {*OPERATIONS.values()}
 
 
 def test_more_steps_continue_the_same_list():

@@ -67,6 +67,7 @@ OTHER_VALUES = {
     "cluster_oidc": {"issuer": "https://login.example.com", "client_id": "kubernetes"},
     "cluster_patches": {"kube-scheduler.yaml": {"metadata": {"labels": {"a": "b"}}}},
     "cluster_pod_subnet": "10.200.0.0/16",
+    "cluster_pools": {"batch": {"addresses": ["198.51.100.0/24"]}},
     "cluster_proxy": {"https": "http://proxy.example.com:3128"},
     "cluster_registry_credentials": {"example.com": {"username": "a", "password": "b"}},
     "cluster_registry_mirrors": {"docker.io": ["https://mirror.example.com"]},

@@ -88,6 +88,7 @@ def table():
         lease = {records.ALWAYS: "always", records.NEVER: "never"}.get(
             one.changes, f"with `{'` or `'.join(one.changes)}`"
         )
+        lease = lease if one.groups else "never"  # the lease is on the hosts of a cluster
         dead = "refused" if one.refuses_dead else "not contacted"
         yield f"| `{name}.yml` | {lease} | {one.limit} | {dead} | {'yes' if one.result else 'no'} |\n"
 
