@@ -197,7 +197,15 @@
     - name: Test the nodes
       ansible.builtin.import_tasks: tasks/test_nodes.yml
 
-# Before the record, because the next run leaves the timer of a prepared host alone.
+# These two come before the record, because the next run leaves the programs of a prepared host alone.
+- name: Let the control planes admit the machines of pools
+  hosts: plan_pool_approver:!cluster_dead
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
+  gather_facts: false
+  tasks:
+    - name: Run the approver
+      ansible.builtin.import_tasks: tasks/pool_approver.yml
+
 - name: Schedule the renewal of certificates
   hosts: plan_renewal:!cluster_dead
   gather_facts: false

@@ -1,7 +1,7 @@
 ---
 - name: Run the approver if there are pools, or remove it
   kubeadm.ha.internal.pool_approver:
-    programs: "{{ __pools_programs if cluster_pools | default({}, true) else {} }}"
+    programs: "{{ __pools_programs if __pools_exist | default(cluster_pools) | default({}, true) else {} }}"
   vars:
     __pools_programs:
       pool_approver.py: "{{ lookup('ansible.builtin.file', '../files/pool_approver.py', rstrip=false) }}"

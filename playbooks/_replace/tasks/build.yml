@@ -111,6 +111,10 @@
     tasks_from: _serving
   when: "'plan_virtual_ip' in __steps"
 
+- name: Admit the machines of pools
+  ansible.builtin.include_tasks: ../../_site/tasks/pool_approver.yml
+  when: "'plan_pool_approver' in __steps"
+
 - name: Schedule the renewal of certificates
   ansible.builtin.include_tasks: ../../_site/tasks/renewal_timer.yml
   when: "'plan_renewal' in __steps"

@@ -34,6 +34,11 @@ def in_cluster(cluster: Observation) -> list[str]:
     return sorted({*recorded, *nodes_by_pool(cluster.nodes)})
 
 
+def reserved_hosts(cluster: Observation) -> set[str]:
+    """Return the hosts of the inventory whose addresses the approver knows."""
+    return set(cluster.settings.get("pools", {}).get("record", {}).get("reserved", ()))
+
+
 def removal(names: Iterable[str]) -> str:
     return f"remove_node.yml -e remove_node_name={','.join(names)}"
 

@@ -346,11 +346,11 @@ def _unlisted_nodes(run: Run) -> ErrorsAndWarnings:
 
 
 def _pools(run: Run) -> ErrorsAndWarnings:
-    """Only pools.yml installs the approver on a control plane, and keeps the addresses of hosts from the pools."""
-    joining = sorted(build.joining(run.plan))
-    if not joining or not pools.in_cluster(run.source):
+    """Only pools.yml keeps the addresses of hosts from the pools."""
+    unknown = sorted(build.joining(run.plan) - pools.reserved_hosts(run.source))
+    if not unknown or not pools.in_cluster(run.source):
         return [], []
-    found, expected = f"rules that do not know {listed(joining)}", "rules for all hosts"
+    found, expected = f"rules that do not know {listed(unknown)}", "rules for all hosts"
     return [], [Problem(CLUSTER, "pools", found, expected, "Afterwards, run pools.yml.", "Pool")]
 
 

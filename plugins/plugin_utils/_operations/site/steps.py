@@ -22,6 +22,7 @@ from ..._frame.plan import Step, each
 from ..._input import pod_network
 from ..._input.wanted import Wanted
 from ..._state.observation import Observation
+from ..._subjects import pools
 from ..._subjects.charts.chart_steps import UNINSTALL
 from ..._subjects.hosts import host_changes, labels, open_firewalls
 from ..._subjects.manifest_steps import COMPARE
@@ -238,6 +239,13 @@ def _chart(chart: Mapping[str, Any]) -> Step:
     )
 
 
+def _pool_approvers(observations: build.Observations, plan: build.Plan) -> list[str]:
+    """Return the control planes that are new, or that are prepared again, in a cluster with pools."""
+    if not any(pools.in_cluster(observation) for observation in observations.values() if observation):
+        return []
+    return [host for host in build.hosts_of(plan, build.CONTROL_PLANE) if not plan.steps[host].prepared]
+
+
 def _finish(wanted: Wanted, observations: build.Observations, plan: build.Plan) -> list[Step]:
     profile, move = plan.profile, plan.move
     former, proxies = (sorted(hosts) if move.runs else [] for hosts in (move.former, move.proxies))
@@ -255,6 +263,7 @@ def _finish(wanted: Wanted, observations: build.Observations, plan: build.Plan) 
         *([] if build.initialising(plan) else plan.access.administrator),
         *plan.access.others,
         Step("", build.hosts_of(plan, *_NODES) if plan.access.record else [], "plan_users"),
+        Step("run the approver of pools", _pool_approvers(observations, plan), "plan_pool_approver"),
         *renewals.steps(wanted, with_renewals),
         *backups.steps(wanted, with_backups),
     ]
