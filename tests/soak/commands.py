@@ -107,6 +107,23 @@ def replace(cluster, pick):
     return Command("replace", {"replace_hosts": name}, achieved=lambda: not replacements.marked([name]))
 
 
+def pools(cluster, pick):
+    """Declare a pool without machines, and delete it again."""
+    given = {"cluster_pools": {"soak": {"addresses": ["192.0.2.0/24"]}}}
+    if cluster.shape.families != (4,) or cluster.memory.endpoint == "local":
+        return Command("pools", given, refused=True)
+    created = []
+
+    def tokens():
+        return cluster.api.get("/api/v1/namespaces/kube-system/secrets?labelSelector=kubeadm.ha/pool")["items"]
+
+    def delete():
+        created.extend(tokens())
+        must(cluster, Command("pools"))
+
+    return Command("pools", given, achieved=lambda: len(created) == 1 and not tokens(), afterwards=delete)
+
+
 def _empty(cluster, name):
     return not any(cluster.read(name, path) for path in (*signs.CONFS, f"{PKI}/ca.crt", f"{PKI}/etcd/ca.crt"))
 

@@ -33,8 +33,9 @@ CARDS = {
     "reset": 2,
     "site": 4,
     "recover": 4,
-    "etcd_maintenance": 5,
-    "snapshot": 5,
+    "etcd_maintenance": 4,
+    "snapshot": 4,
+    "pools": 2,
     "health": 4,
     "export": 3,
     "self_hosting": 2,
@@ -43,7 +44,7 @@ CARDS = {
 """How often a deck has each operation, the slow ones first. One seed also gets all three stages of a new CA."""
 
 CHANGING = {*OPERATIONS} - {*READING, "self_hosting", "take_over_etcd", "reset"}
-LONG = CHANGING - {"site", "recover", "etcd_maintenance"}
+LONG = CHANGING - {"site", "recover", "etcd_maintenance", "pools"}
 
 CIRCUMSTANCES = (
     # How many steps of which operations get the fault, and the choices for the other operation.

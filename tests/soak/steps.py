@@ -12,6 +12,7 @@ OPERATIONS = {
     "reboot": "reboot",
     "remove_node": "remove_node",
     "replace": "replace",
+    "pools": "pools",
     "recover": "recover",
     "restore": "recover",
     "renew": "certificates",
