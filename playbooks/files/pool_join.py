@@ -15,6 +15,7 @@ import os
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
@@ -25,6 +26,9 @@ ENVIRONMENT = Path("/etc/kubeadm-ha-pool/node.env")
 CERTIFICATE = Path("/var/lib/kubelet/pki/kubelet-client-current.pem")
 KUBELET_CONF = Path("/etc/kubernetes/kubelet.conf")
 BOOTSTRAP_CONF = Path("/etc/kubernetes/bootstrap-kubelet.conf")
+# kubeadm writes these before it starts the kubelet.
+KUBELET_FILES = (BOOTSTRAP_CONF, Path("/var/lib/kubelet/config.yaml"), Path("/var/lib/kubelet/kubeadm-flags.env"))
+PATIENCE_SECONDS = 300
 RESOLVED = Path("/run/systemd/resolve/resolv.conf")
 
 Settings = Mapping[str, Any]
@@ -80,12 +84,21 @@ def join(settings: Settings, name: str, address: str) -> None:
         subprocess.run(["kubeadm", "join", f"--config={file.name}"], check=True)
 
 
+def earlier_join_ends() -> bool:
+    """Let the kubelet finish an interrupted join. A reset could lose a certificate, and the name is given only once."""
+    is_configured = all(path.exists() and path.stat().st_size for path in KUBELET_FILES)
+    if not is_configured and not (CERTIFICATE.exists() and KUBELET_CONF.exists()):
+        return False
+    subprocess.run(["systemctl", "start", "kubelet.service"], check=True)
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while not CERTIFICATE.exists() and time.monotonic() < deadline:
+        time.sleep(1)
+    return CERTIFICATE.exists()
+
+
 def main() -> None:
     settings = json.loads(SETTINGS.read_text(encoding="utf-8"))
-    if CERTIFICATE.exists() and KUBELET_CONF.exists():
-        # The approver gives no second certificate for the name of a live node, so a reset would lose this node.
-        subprocess.run(["systemctl", "start", "kubelet.service"], check=True)
-    else:
+    if not earlier_join_ends():
         address = choose_address(own_addresses(), settings["addresses"])
         name = f"{settings['pool']}-{address.replace('.', '-')}"
         endpoint = settings["configuration"]["discovery"]["bootstrapToken"]["apiServerEndpoint"]
