@@ -36,6 +36,8 @@ WRONG = {
     "health.yml": UNKNOWN,
     "open_snapshot.yml": ({}, "open_snapshot_file", MISSING),
     "plan.yml": UNKNOWN,
+    "pool_image.yml": ({}, "group pool_images", "[MissingHosts]"),
+    "pools.yml": ({"pools_revoke": "unknown"}, "pools_revoke", INVALID),
     "reboot.yml": ({"reboot_batch": "?"}, "reboot_batch", INVALID),
     "recover.yml": UNKNOWN,
     "rehearse_restore.yml": ({}, "rehearse_restore_private_key", MISSING),
@@ -51,7 +53,8 @@ WRONG = {
     ),
     "upgrade.yml": ({"upgrade_batch": "?"}, "upgrade_batch", INVALID),
 }
-CHECKABLE = [book for book in BOOKS if book not in NEEDS_A_FILE]
+# pool_image.yml needs a host outside of the cluster. test_pools.py runs it.
+CHECKABLE = [book for book in BOOKS if book not in {*NEEDS_A_FILE, "pool_image.yml"}]
 NEWCOMER = "w8"
 SECRETS = "/api/v1/namespaces/kube-system/secrets"
 KUBEADM = "/usr/local/bin/kubeadm"
