@@ -22,7 +22,7 @@ OPTIONS = {
     "recover": {"recover_apply": True},
     "rehearse_restore": {"rehearse_restore_private_key": "key.txt"},
     "remove_node": {"remove_node_name": "w1"},
-    "replace": {"replace_hosts": "w1"},
+    "replace": {"replace_hosts": "w1", "cluster_hook_reinstall": "hook.yml"},
     "reset": {"reset_confirm": "0123456789ab"},
     "snapshot": {"snapshot_public_key": "age1"},
 }
@@ -52,6 +52,7 @@ def run(folder, book, groups, *argv, options=None):
         groups = groups.replace("[control_plane]", "[pool_images]")
     ssh, attempts = folder / "ssh", folder / "attempts"
     attempts.touch()
+    (folder / "hook.yml").write_text("- ansible.builtin.ping:\n")
     ssh.write_text(f'#!/bin/sh\necho "$@" >>{attempts}\nexit 255\n')
     ssh.chmod(0o700)
     (folder / "hosts.ini").write_text(

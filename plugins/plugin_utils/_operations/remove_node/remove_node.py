@@ -428,7 +428,9 @@ def decide(request: Request, looks: Mapping[str, Observation | None], api_host: 
     _plan_load_balancers(removal, request, source, looks)
     removal.staying = [one for one in members if target.member is None or one.id != target.member.id]
     _plan_etcd_endpoints(removal, request, source)
-    removal.nodes = sorted(name for name, node in source.nodes.items() if node["ready"] and name != target.node)
+    # An autoscaler can remove the nodes of a pool at any time, so no step waits for them.
+    lasting = {name: node for name, node in source.nodes.items() if "pool" not in node}
+    removal.nodes = sorted(name for name, node in lasting.items() if node["ready"] and name != target.node)
     removal.members = sorted(one.name for one in removal.staying if one.healthy and not one.learner)
     if request.foreign_etcd:
         removal.members = []
