@@ -172,6 +172,7 @@ def test_node_cannot_claim_another_address_or_leave_out_its_taints(cluster):
 def test_nodes_of_the_pool_are_no_error(cluster):
     run = succeed(cluster.run("site"))
     assert run.changes == set() and "NotInInventory" not in run.output and "UnusedGroup" not in run.output
+    assert "prepares it again" not in run.output
     assert not findings(cluster.run("health")) & {"Pool", "PoolToken", "PoolImage", "NotInInventory"}
     rotation = cluster.run("certificates", "--check", certificates_rotate_ca=True)
     assert rotation.code and "Scale the pools to zero" in rotation.output

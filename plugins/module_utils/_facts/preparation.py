@@ -20,6 +20,7 @@ import shutil
 import subprocess
 from typing import Any
 
+from .._common import constants
 from .._common.files import read_text, write_atomic
 from .._load_balancer import local_proxy
 from .._runtime import container_runtimes
@@ -187,6 +188,7 @@ def state() -> dict[str, str]:
     for timer in ("backup", "certificates"):  # they come after the record
         paths -= {*glob.glob(f"/etc/systemd/system/kubeadm-ha-{timer}.*")}
     paths.discard("/etc/kubernetes/pki/etcd/ca.key")  # a host that leaves hands it over
+    paths.discard(constants.POOL_APPROVER_UNIT)  # pools.yml adds and removes it
     return {
         **{path: _stamp(path) for path in paths | {path for path in found.values() if path} if os.path.isfile(path)},
         **_sysctls(),
