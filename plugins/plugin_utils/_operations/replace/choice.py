@@ -29,7 +29,8 @@ def read(entries: Sequence[str], groups: Groups) -> tuple[dict[str, str], list[P
     names = [entry for entry in entries if "=" not in entry]
     paired = [host for pair in pairs for host in pair]
 
-    problems = [_unknown(name, in_cluster, "a host of the cluster") for name in paired if name not in in_cluster]
+    problems = [_unknown(old, in_cluster, "a host of the cluster") for old, _new in pairs if old not in in_cluster]
+    problems += [_unknown_spare(old, new) for old, new in pairs if new not in in_cluster]
     usable_groups = {name: in_cluster.intersection(hosts) for name, hosts in groups.items() if name != DEAD}
     known = in_cluster | {name for name, hosts in usable_groups.items() if hosts}
     problems += [_unknown(name, known, "a host or a group of the cluster") for name in names if name not in known]
@@ -50,6 +51,11 @@ def _unknown(name: str, known: Collection[str], expected: str) -> Problem:
     near = difflib.get_close_matches(name.lower(), sorted(known), n=3)
     action = f"Did you mean {' or '.join(near)}?" if near else f"There are {listed(sorted(known))}."
     return Problem(CLUSTER, VARIABLE, repr(name), expected, action, "InvalidVariable")
+
+
+def _unknown_spare(old: str, new: str) -> Problem:
+    action = f"Add the spare machine to the same groups as {old}, or correct its name."
+    return Problem(CLUSTER, VARIABLE, repr(f"{old}={new}"), "a spare in the inventory", action, "InvalidVariable")
 
 
 def _named_twice(hosts: Sequence[str]) -> Iterator[Problem]:
