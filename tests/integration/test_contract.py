@@ -95,6 +95,7 @@ def test_dead_host_is_not_contacted_and_unreachable_ones_end_the_run(tmp_path, b
         assert "which this run does not contact: cp1" in done.output
     assert (" cp2 " in done.attempts) == (book not in OFFLINE), done.output
     assert done.code != 0 or book in OFFLINE
+    assert book not in NO_LIMIT or "leave the host out with --limit" not in done.output
     if OPERATIONS[book].changes:
         assert done.result["status"] == "refused"
         assert book in ("recover", "pool_image") or done.result["next"]["playbook"] == "recover"

@@ -43,11 +43,12 @@ from .._input.charts import presets
 from .._input.charts.release import ABSENT
 from .._input.inventory import GROUPS, Inventory
 from .._input.wanted import Details, Wanted
+from .._state import conflicts
 from .._state.foreign_etcd_data import without_foreign_data
 from .._state.node_registration import without_unissued_certificates
 from .._state.observation import Observation
 from .._subjects.bundle import downloads
-from . import noted_steps, output, run_notes, task_errors
+from . import noted_steps, output, records, run_notes, task_errors
 from .plan import STOPPED, UNCHANGED, Plan
 
 # The options of plans for a whole cluster: its hosts, and what ``node_info`` has found on them.
@@ -132,9 +133,23 @@ def refuse(problems: Collection[Problem], heading: str = UNCHANGED) -> None:
         AnsibleActionFail: there are some.
     """
     if problems:
+        problems = _with_possible_advice(problems)
         note_errors(problems)
         heading = STOPPED if _is_turn_of_a_host() else heading
         raise AnsibleActionFail("\n".join([heading, *report((), problems)]))
+
+
+def _with_possible_advice(problems: Collection[Problem]) -> Collection[Problem]:
+    """Checks that several plans share can advise --limit, which some playbooks refuse."""
+    record = records.OPERATIONS.get(run_notes.current().get("operation", ""))
+    if not record or record.limit == records.ANY:
+        return problems
+    return [
+        replace(problem, action=problem.action.replace(conflicts.limit_advice(problem.host), ""))
+        if problem.code == conflicts.UNREACHABLE
+        else problem
+        for problem in problems
+    ]
 
 
 def leave(problems: Collection[Problem]) -> None:

@@ -78,8 +78,12 @@ def unusable(wanted: Wanted, seen: Mapping[str, Observation | None]) -> list[Pro
 
 def silent(host: str, more: str = "") -> Problem:
     """The problem that a host of this run does not answer. ``more`` is another sentence of advice."""
-    action = f"See the message of SSH above. Or leave the host out with {advise.without(host)}.{more}"
+    action = f"See the message of SSH above.{limit_advice(host)}{more}"
     return Problem(host, "connection", "no answer", "an answer from every host of this run", action, UNREACHABLE)
+
+
+def limit_advice(host: str) -> str:
+    return f" Or leave the host out with {advise.without(host)}."
 
 
 def no_api_server(hosts: Iterable[str]) -> Problem:
