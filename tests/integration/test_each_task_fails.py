@@ -34,7 +34,12 @@ class ActionModule(ActionBase):
 """
 FAIL = "ansible.builtin.fail"
 # What the messages of rescues read.
-VARIABLES = {"upgrade_made": {"rollback": "To go back, restore."}, "__hook": "a", "__hook_files": {"a": "hook.yml"}}
+VARIABLES = {
+    "upgrade_made": {"rollback": "To go back, restore."},
+    "__hook": "a",
+    "__hook_files": {"a": "hook.yml"},
+    "__turn": {"hooks": {"reinstall": "hook.yml"}},
+}
 
 
 @dataclass

@@ -42,7 +42,8 @@ def state(nodes=None, version="1.34.3", settings=None, **wanted):
     return State(described, {"cp1": control_plane, "w1": Observation("w1", "192.0.2.31")})
 
 
-def request(view=EMPTY, **changes):
+def request(view=None, **changes):
+    view = EMPTY if view is None else view
     base = Request(state(), {"batch": BATCH}, {"cp1": view}, {"batch": File("/b.yml")}, variables.DEFAULTS, now=NOW)
     return replace(base, **changes)
 

@@ -58,9 +58,9 @@ def entry(host, stage, spare=""):
     return {"stage": stage, "spare": spare, "node": "" if host.startswith("lb") else host, "address": host}
 
 
-def asked(spares, groups=GROUPS, record=None, new=(), not_ready="", seen=None, **more):
+def asked(spares, groups=None, record=None, new=(), not_ready="", seen=None, **more):
     """A healthy cluster. It lacks the new hosts, and those at which an earlier run has stopped."""
-    record, groups = record or {}, {"etcd": [], **groups}
+    record, groups = record or {}, {"etcd": [], **(groups or GROUPS)}
     hosts = [host for names in groups.values() for host in names]
     missing = {*new, *(host for host, one in record.items() if one["stage"] in replacement.BEGUN)}
     planes = [host for host in groups["control_plane"] if host not in missing]
