@@ -121,9 +121,10 @@ def publish(plan: Plan) -> dict[str, Any]:
 
 
 def _is_turn_of_a_host() -> bool:
-    """replace.yml plans the removal and the join of each host anew. Its first plan has named these steps."""
+    """Whether this is a later plan of a run whose first plan has named its steps already."""
     notes = run_notes.current()
-    return notes.get("operation") == "replace" and notes.get("status") == "started"
+    record = records.OPERATIONS.get(notes.get("operation", ""))
+    return record is not None and record.plans_each_host and notes.get("status") == "started"
 
 
 def refuse(problems: Collection[Problem], heading: str = UNCHANGED) -> None:

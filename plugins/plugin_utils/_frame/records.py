@@ -48,6 +48,8 @@ class Operation:
         widened_by: it also runs on the load balancers, unless this variable is off.
         work: the variable in which a host registers its work, if the user's input can leave that play without a host.
         goes_on_after: by registered variable, the steps whose failure ends the run only at its end.
+        runs_hooks: it runs the user's hooks before a drain and after a node.
+        plans_each_host: after its first plan, which names all steps, it plans the turn of each host anew.
     """
 
     groups: tuple[str, ...] = GROUPS
@@ -66,6 +68,8 @@ class Operation:
     widened_by: str = ""
     work: str = ""
     goes_on_after: Mapping[str, str] = field(default_factory=dict)
+    runs_hooks: bool = False
+    plans_each_host: bool = False
 
     def widened(self, is_on: bool) -> Operation:
         """Return the rules for a run in which the variable ``widened_by`` is on or off."""
@@ -87,6 +91,7 @@ OPERATIONS = {
         uses_endpoint=True,
         blocked_by=(RESTORE, unfinished.REPLACEMENT),
         options=("batch", "versions", "etcd_image", "max_nodes"),
+        runs_hooks=True,
     ),
     "reboot": Operation(
         WITH_KUBELET,
@@ -96,6 +101,7 @@ OPERATIONS = {
         options=("batch", "force", "update", "max_nodes", "security_update"),
         goes_on_after={"__reboot_pending": "updates"},
         widened_by="reboot_include_load_balancers",
+        runs_hooks=True,
     ),
     "remove_node": Operation(
         CONTROL_PLANES,
@@ -106,6 +112,7 @@ OPERATIONS = {
         uses_endpoint=True,
         options=("name", "least_voters"),
         goes_on_after={"reset_made": "reset of the host"},
+        runs_hooks=True,
     ),
     "replace": Operation(
         changes=ALWAYS,
@@ -124,6 +131,8 @@ OPERATIONS = {
             unfinished.DRAIN,
         ),
         options=("hosts", "batch"),
+        runs_hooks=True,
+        plans_each_host=True,
     ),
     "recover": Operation(
         changes=("recover_apply",),

@@ -23,10 +23,9 @@ def errors(operation: str, inventory: Inventory) -> list[Problem]:
     """Return why a run that changes the cluster must not begin."""
     problems = [*_misspelt(APPROVAL, inventory), *_unread_approval(inventory)]
     if operation in LIMITS:
-        for name in (LIMITS[operation], *_HOOKS):
-            problems += _misspelt(name, inventory)
+        problems += _misspelt(LIMITS[operation], inventory)
         problems += _unread_limits(operation, inventory)
-    if operation == "replace":
+    if records.OPERATIONS[operation].runs_hooks:
         for name in _HOOKS:
             problems += _misspelt(name, inventory)
     if operation == "reboot":

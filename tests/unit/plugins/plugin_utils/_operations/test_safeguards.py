@@ -197,3 +197,10 @@ def test_blank_answers_stop_a_run_only_if_they_hide_a_limit(tmp_path):
     for operation in ("site", "upgrade", "remove_node", "recover"):
         assert safeguards.errors(operation, inventory) + safeguards.warnings(operation, inventory) == []
     assert [error.subject for error in safeguards.errors("reboot", inventory)] == ["reboot_max_nodes"]
+
+
+@pytest.mark.parametrize("operation", ["upgrade", "reboot", "remove_node", "replace"])
+def test_misspelt_hook_stops_an_operation_that_would_run_it(operation):
+    inventory = load(w1={"hook_before_drain": "a.yml"})
+    assert [error.code for error in safeguards.errors(operation, inventory)] == ["UnknownVariable"]
+    assert safeguards.errors("reset", inventory) == []
