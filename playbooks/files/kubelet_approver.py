@@ -19,7 +19,7 @@ import ssl
 import subprocess
 import sys
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from cryptography import x509
@@ -32,6 +32,7 @@ SIGNER, NODE, NODES = "kubernetes.io/kubelet-serving", "system:node:", "system:n
 USAGES = {"server auth", "digital signature", "key encipherment"}
 # Each watch begins with all requests. So a pending one is judged again when its names are recorded.
 WATCH_SECONDS = 30
+WATCH = f"{REQUESTS}?watch=true&timeoutSeconds={WATCH_SECONDS}"
 
 
 def objection(spec: Mapping[str, Any], names: Mapping[str, str]) -> str:
@@ -104,24 +105,28 @@ def judge(request: dict[str, Any]) -> str:
     return f"{name!a} of {spec['username']} is approved"
 
 
-def main() -> None:
+def watch(path: str, judge_request: Callable[[dict[str, Any]], str]) -> None:
+    """Give each pending request of the watch at this path to the judge, and print each line that it returns once."""
     said: set[str] = set()
 
     def say(line: str) -> None:
-        if line not in said:
+        if line and line not in said:
             said.add(line)
             print(line, file=sys.stderr, flush=True)
 
-    watch = f"{REQUESTS}?watch=true&timeoutSeconds={WATCH_SECONDS}&fieldSelector=spec.signerName={SIGNER}"
     while len(said) < 10_000:  # systemd starts it again
         try:
-            for line in call("GET", watch):
+            for line in call("GET", path):
                 event = json.loads(line)
                 if event["type"] == "ADDED" and not event["object"].get("status", {}).get("conditions"):
-                    say(judge(event["object"]))
+                    say(judge_request(event["object"]))
         except (OSError, ValueError, KeyError, subprocess.SubprocessError, http.client.HTTPException) as error:
             say(f"waiting: {error}")
         time.sleep(1)
+
+
+def main() -> None:
+    watch(f"{WATCH}&fieldSelector=spec.signerName={SIGNER}", judge)
 
 
 if __name__ == "__main__":

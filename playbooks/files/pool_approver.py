@@ -13,11 +13,8 @@ from __future__ import annotations
 
 import base64
 import datetime
-import http.client
 import ipaddress
 import json
-import subprocess
-import sys
 import time
 from collections.abc import Mapping, Sequence
 from http import HTTPStatus
@@ -26,7 +23,7 @@ from typing import Any
 import kubelet_approver
 from cryptography import x509
 from cryptography.x509.oid import NameOID
-from kubelet_approver import NODE, NODES, REQUESTS, WATCH_SECONDS, call
+from kubelet_approver import NODE, NODES, REQUESTS, call
 
 RECORD = "/api/v1/namespaces/kube-system/configmaps/kubeadm-ha-pools"
 TOKENS = "/api/v1/namespaces/kube-system/secrets/bootstrap-token-"
@@ -182,22 +179,7 @@ def judge(request: Document) -> str:
 
 
 def main() -> None:
-    said = {""}
-
-    def say(line: str) -> None:
-        if line not in said:
-            said.add(line)
-            print(line, file=sys.stderr, flush=True)
-
-    while len(said) < 10_000:  # systemd starts it again
-        try:
-            for line in call("GET", f"{REQUESTS}?watch=true&timeoutSeconds={WATCH_SECONDS}"):
-                event = json.loads(line)
-                if event["type"] == "ADDED" and not event["object"].get("status", {}).get("conditions"):
-                    say(judge(event["object"]))
-        except (OSError, ValueError, KeyError, subprocess.SubprocessError, http.client.HTTPException) as error:
-            say(f"waiting: {error}")
-        time.sleep(1)
+    kubelet_approver.watch(kubelet_approver.WATCH, judge)
 
 
 if __name__ == "__main__":

@@ -152,3 +152,19 @@ def test_machine_uses_its_address_in_the_pool_and_a_resolver_that_it_has():
     configuration = JOIN["join_configuration"](settings, NAME, "192.0.2.7", has_resolved=False)
     flags = {flag["name"]: flag["value"] for flag in configuration["nodeRegistration"]["kubeletExtraArgs"]}
     assert flags == {"node-labels": "kubeadm.ha/pool=batch", "node-ip": "192.0.2.7", "resolv-conf": "/etc/resolv.conf"}
+
+
+def test_approver_judges_the_pending_requests_of_all_signers_and_prints_each_line_once(monkeypatch, capsys):
+    def added(name, **status):
+        return json.dumps({"type": "ADDED", "object": {"name": name, "status": status}})
+
+    events = [added("pending"), added("of others"), added("decided", conditions=[{"type": "Denied"}])]
+    call = mock.Mock(side_effect=[events, OSError("no answer"), events, KeyboardInterrupt])
+    lines = {"pending": "is approved", "of others": ""}
+    monkeypatch.setattr(APPROVER["kubelet_approver"], "call", call)
+    monkeypatch.setattr(APPROVER["kubelet_approver"], "time", mock.Mock())
+    monkeypatch.setitem(APPROVER["main"].__globals__, "judge", lambda request: lines[request["name"]])
+    with pytest.raises(KeyboardInterrupt):
+        APPROVER["main"]()
+    assert capsys.readouterr().err == "is approved\nwaiting: no answer\n"
+    call.assert_called_with("GET", f"{APPROVER['REQUESTS']}?watch=true&timeoutSeconds=30")
