@@ -23,6 +23,7 @@ from typing import Any
 from .._common import constants
 from .._common.files import read_text, write_atomic
 from .._load_balancer import local_proxy
+from .._pki import files as pki
 from .._runtime import container_runtimes
 from .._system import settings
 
@@ -187,7 +188,7 @@ def state() -> dict[str, str]:
     paths = {path for pattern in _PATHS for path in glob.glob(pattern, recursive=True)}
     for timer in ("backup", "certificates"):  # they come after the record
         paths -= {*glob.glob(f"/etc/systemd/system/kubeadm-ha-{timer}.*")}
-    paths.discard("/etc/kubernetes/pki/etcd/ca.key")  # a host that leaves hands it over
+    paths.discard(str(pki.ETCD_CA.private))  # a host that leaves hands it over
     paths.discard(constants.POOL_APPROVER_UNIT)  # pools.yml adds and removes it
     return {
         **{path: _stamp(path) for path in paths | {path for path in found.values() if path} if os.path.isfile(path)},
