@@ -87,7 +87,7 @@ class ActionModule(PlanAction):
             _check_cluster(run)
         elif step == "approve":
             _check_cluster(run)
-            refuse(write_check.problems(run.variables))
+            refuse(write_check.problems(run.variables, allows_limit=run.record.allows_limit))
             approve_step.approve(run)
         elif step == "hold":
             _hold_lease(run)

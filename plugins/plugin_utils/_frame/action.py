@@ -43,7 +43,6 @@ from .._input.charts import presets
 from .._input.charts.release import ABSENT
 from .._input.inventory import GROUPS, Inventory
 from .._input.wanted import Details, Wanted
-from .._state import conflicts
 from .._state.foreign_etcd_data import without_foreign_data
 from .._state.node_registration import without_unissued_certificates
 from .._state.observation import Observation
@@ -120,11 +119,14 @@ def publish(plan: Plan) -> dict[str, Any]:
     return {**plan.values, "groups": plan.groups}
 
 
+def _present_record() -> records.Operation:
+    """The rules of the playbook that runs. A role that runs alone has the default ones."""
+    return records.OPERATIONS.get(run_notes.current().get("operation", ""), records.Operation())
+
+
 def _is_turn_of_a_host() -> bool:
     """Whether this is a later plan of a run whose first plan has named its steps already."""
-    notes = run_notes.current()
-    record = records.OPERATIONS.get(notes.get("operation", ""))
-    return record is not None and record.plans_each_host and notes.get("status") == "started"
+    return _present_record().plans_each_host and run_notes.current().get("status") == "started"
 
 
 def refuse(problems: Collection[Problem], heading: str = UNCHANGED) -> None:
@@ -134,23 +136,9 @@ def refuse(problems: Collection[Problem], heading: str = UNCHANGED) -> None:
         AnsibleActionFail: there are some.
     """
     if problems:
-        problems = _with_possible_advice(problems)
         note_errors(problems)
         heading = STOPPED if _is_turn_of_a_host() else heading
         raise AnsibleActionFail("\n".join([heading, *report((), problems)]))
-
-
-def _with_possible_advice(problems: Collection[Problem]) -> Collection[Problem]:
-    """Checks that several plans share can advise --limit, which some playbooks refuse."""
-    record = records.OPERATIONS.get(run_notes.current().get("operation", ""))
-    if not record or record.limit == records.ANY:
-        return problems
-    return [
-        replace(problem, action=problem.action.replace(conflicts.limit_advice(problem.host), ""))
-        if problem.code == conflicts.UNREACHABLE
-        else problem
-        for problem in problems
-    ]
 
 
 def leave(problems: Collection[Problem]) -> None:
@@ -241,6 +229,7 @@ def wanted_of(options: Mapping[str, Any], inventory: Inventory) -> Wanted:
         network_objects=frozenset(options["network_objects"]),
         needs=machine_needs.Needs.of(cluster, external_etcd=external),
         scope=frozenset(options["scope"]),
+        allows_limit=_present_record().allows_limit,
         installations=inventory.installations,
         runtimes=downloads.runtimes_of(inventory, version),
         virtual_ip=virtual_ip.of(cluster),

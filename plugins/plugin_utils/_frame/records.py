@@ -76,6 +76,11 @@ class Operation:
         return replace(self, groups=(*self.groups, "load_balancers")) if is_on else self
 
     @property
+    def allows_limit(self) -> bool:
+        """Whether ``--limit`` may leave out one of its hosts."""
+        return self.limit == ANY
+
+    @property
     def hosts(self) -> str:
         """The host pattern of the play that makes the plan."""
         return self.planned_on or ":".join([*self.groups, f"!{DEAD}"])

@@ -77,7 +77,7 @@ def begin(made: Rolling, state: State) -> Observation | None:
     """
     wanted, hosts = state.wanted, state.wanted.control_plane | state.wanted.workers
     made.refusals += [
-        conflicts.silent(host, _DEAD_WORKER)
+        conflicts.silent(host, _DEAD_WORKER, allows_limit=wanted.allows_limit)
         if host in wanted.workers - wanted.control_plane - wanted.etcd
         else replace(conflicts.silent(host), action=_DEAD_SERVER)
         for host in sorted(wanted.scope & (hosts | wanted.etcd) - state.answered.keys())

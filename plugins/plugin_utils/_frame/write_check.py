@@ -18,9 +18,10 @@ ANSWERS = "__operation_write_obstacles"
 """The variable in which a loop over these hosts registers the module ``write_obstacles``."""
 
 
-def problems(variables: Mapping[str, Any]) -> list[Problem]:
+def problems(variables: Mapping[str, Any], *, allows_limit: bool) -> list[Problem]:
     """Return the obstacles of all hosts, and the hosts that could not look for any."""
     answers = {answer["item"]["key"]: answer for answer in variables.get(ANSWERS, {}).get("results", ())}
+    silent_hosts = [host for host, answer in answers.items() if answer.get("unreachable")]
     return [
         *(
             replace(Problem(**fields), host=host)
@@ -28,5 +29,5 @@ def problems(variables: Mapping[str, Any]) -> list[Problem]:
             for fields in answer.get("obstacles", ())
         ),
         *module_errors(answers, "write_obstacles", "obstacles"),
-        *(conflicts.silent(host) for host, answer in answers.items() if answer.get("unreachable")),
+        *(conflicts.silent(host, allows_limit=allows_limit) for host in silent_hosts),
     ]

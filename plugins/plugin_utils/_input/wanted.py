@@ -122,6 +122,7 @@ class Wanted:
         network_objects: names of the objects in its manifests.
         needs: the requirements for machines.
         scope: the hosts that this run may change (``--limit``).
+        allows_limit: the playbook lets ``--limit`` leave out a host, so messages can advise that.
         installations: how programs are installed, by host.
         runtimes: the container runtime and its version, by host.
         virtual_ip: the virtual IP of the endpoint.
@@ -171,6 +172,7 @@ class Wanted:
     manifests: tuple[str, ...] = ()
     certificate_renewal: str | None = ""
     coredns: Mapping[str, Any] = field(default_factory=dict)
+    allows_limit: bool = True
 
     @property
     def balanced_endpoint(self) -> str:

@@ -65,7 +65,9 @@ def unusable(wanted: Wanted, seen: Mapping[str, Observation | None]) -> list[Pro
     runs = any(look.api_answers for host, look in seen.items() if look and host in wanted.control_plane)
     exists = any(look and (look.has_run or look.endpoint_answers) for look in seen.values())
     advice = " If it is lost, run recover.yml." if exists else ""
-    problems = [silent(host, advice) for host in wanted.scope if seen.get(host) is None]
+    problems = [
+        silent(host, advice, allows_limit=wanted.allows_limit) for host in wanted.scope if seen.get(host) is None
+    ]
     problems += [
         Problem(host, *problem)
         for host, look in seen.items()
@@ -76,14 +78,11 @@ def unusable(wanted: Wanted, seen: Mapping[str, Observation | None]) -> list[Pro
     return problems
 
 
-def silent(host: str, more: str = "") -> Problem:
+def silent(host: str, more: str = "", *, allows_limit: bool = True) -> Problem:
     """The problem that a host of this run does not answer. ``more`` is another sentence of advice."""
-    action = f"See the message of SSH above.{limit_advice(host)}{more}"
+    leave_out = f" Or leave the host out with {advise.without(host)}." if allows_limit else ""
+    action = f"See the message of SSH above.{leave_out}{more}"
     return Problem(host, "connection", "no answer", "an answer from every host of this run", action, UNREACHABLE)
-
-
-def limit_advice(host: str) -> str:
-    return f" Or leave the host out with {advise.without(host)}."
 
 
 def no_api_server(hosts: Iterable[str]) -> Problem:

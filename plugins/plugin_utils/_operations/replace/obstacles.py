@@ -49,7 +49,8 @@ def of_record(request: Request) -> Iterator[Problem]:
 def check(made: rolling.Rolling, request: Request) -> None:
     """Add the refusals and warnings for the hosts whose turn has not come yet."""
     state, wanted = request.state, request.state.wanted
-    made.refusals += [conflicts.silent(host) for host in sorted(wanted.load_balancers - state.answered.keys())]
+    silent_balancers = sorted(wanted.load_balancers - state.answered.keys())
+    made.refusals += [conflicts.silent(host, allows_limit=wanted.allows_limit) for host in silent_balancers]
     if made.refusals:
         return
     hosts = set(request.at(WAITING))

@@ -173,3 +173,12 @@ def test_unfinished_replacement_names_the_command_that_continues_it_instead_of_i
     nodes = {name: {**node, "drained": name == "w1"} for name, node in seen.nodes.items()}
     (work,) = unfinished.unfinished({"cp2": replace(seen, nodes=nodes, settings={"replacement": record})})
     assert (work.playbook, work.variables) == ("replace", {"replace_hosts": "cp1=cp4,w1"})
+
+
+@pytest.mark.parametrize("host", ["w2", "lb1"])
+@pytest.mark.parametrize("allows_limit", [True, False])
+def test_limit_is_advised_for_a_silent_host_only_if_the_playbook_allows_it(host, allows_limit):
+    request = asked({"w1": ""})
+    state = State(replace(request.state.wanted, allows_limit=allows_limit), {**request.observations, host: None})
+    (refusal,) = plan(replace(request, state=state), check_mode=False).refusals
+    assert (refusal.code, "--limit" in refusal.action) == ("Unreachable", allows_limit)
