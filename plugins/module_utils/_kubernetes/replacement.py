@@ -4,7 +4,8 @@
 """The record of replace.yml, from which a later run continues. It exists until the last host is replaced.
 
 By inventory name, it has the ``stage`` of each host, its ``spare``, and the ``node`` and ``address`` that it had. While
-the host is away, it also has the ``marks`` of that node; see ``node_marks``.
+the host is away, it also has the ``marks`` of that node; see ``node_marks``. ``extra_hooks`` has the hooks that the
+latest run got as extra variables, for the command that continues it.
 """
 
 from __future__ import annotations
@@ -31,8 +32,12 @@ def _without_marks(entry: Document) -> Document:
 
 
 def with_hosts(record: Document, planned: Mapping[str, Document]) -> Document:
-    """Return the record for the hosts of a plan. Those that an earlier run has come to keep their entries."""
-    kept = {host: record[host] for host in planned if record.get(host, {}).get("stage", WAITING) != WAITING}
+    """Return the record for the hosts of a plan. Those that an earlier run has come to keep their progress."""
+    kept = {
+        host: {**record[host], "extra_hooks": entry.get("extra_hooks", {})}
+        for host, entry in planned.items()
+        if record.get(host, {}).get("stage", WAITING) != WAITING
+    }
     return {**planned, **kept}
 
 

@@ -19,11 +19,16 @@ from .inventory import Inventory
 
 BEFORE, AFTER = NAMES = ("before_drain", "after_node")
 REINSTALL = "reinstall"
-_VARIABLES = {
+VARIABLES = {
     BEFORE: "cluster_hook_before_drain",
     AFTER: "cluster_hook_after_node",
     REINSTALL: "cluster_hook_reinstall",
 }
+
+
+def extra(inventory: Inventory, host: str) -> dict[str, str]:
+    """Return the hooks of a host that are extra variables, by variable. A later run has to be given them again."""
+    return inventory.values(host, [name for name in VARIABLES.values() if name in inventory.extra_variables])
 
 
 def read(
@@ -44,7 +49,7 @@ def read(
     paths_by_host: dict[str, dict[str, str]] = {}
     problems = []
     for name in names:
-        variable = _VARIABLES[name]
+        variable = VARIABLES[name]
         for host in hosts:
             if not inventory.value(host, variable):
                 continue

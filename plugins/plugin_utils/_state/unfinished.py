@@ -20,6 +20,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._networks import agents
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import self_hosted
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
+from .._input import hooks as hook_input
 from . import conflicts, split_brain
 from .observation import Observation
 from .split_brain import Observations
@@ -207,7 +208,18 @@ def _replacement(cluster: Observation) -> list[Unfinished]:
         f"`kubectl -n kube-system delete configmap {replacement.RECORD}`, and then recover.yml."
     )
     problem = Problem(CLUSTER, "replacement of hosts", found, "a finished one", action, "UnfinishedReplacement")
-    return [Unfinished(REPLACEMENT, (problem,), "replace", {"replace_hosts": replacement.request_of(record)})]
+    variables = {"replace_hosts": replacement.request_of(record), **_extra_hooks(record)}
+    return [Unfinished(REPLACEMENT, (problem,), "replace", variables)]
+
+
+def _extra_hooks(record: Mapping[str, Mapping[str, Any]]) -> dict[str, str]:
+    """Return the hooks that a replacement got as extra variables, except templates with another path for each host."""
+    found = {}
+    for variable in hook_input.VARIABLES.values():
+        paths = {entry.get("extra_hooks", {}).get(variable, "") for entry in record.values()}
+        if len(paths) == 1 and (path := paths.pop()):
+            found[variable] = path
+    return found
 
 
 def _hooks(cluster: Observation) -> Iterator[Unfinished]:

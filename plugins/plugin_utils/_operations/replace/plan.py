@@ -114,13 +114,14 @@ def _text(request: Request, made: rolling.Rolling, batches: Sequence[Sequence[st
     return "\n".join([*lines, *report(made.warnings)])
 
 
-def _entry(request: Request, host: str) -> dict[str, str]:
+def _entry(request: Request, host: str) -> dict[str, Any]:
     """Return the entry of a host in the record."""
+    of_this_run = {"extra_hooks": request.extra_hooks.get(host, {})}
     if request.stage_of(host) != WAITING:
-        return dict(request.record[host])
+        return {**request.record[host], **of_this_run}
     seen = request.state.answered[host]
     node = seen.node_name if _is_node(request, host) else ""
-    return {"stage": WAITING, "spare": request.spares[host], "node": node, "address": seen.address}
+    return {"stage": WAITING, "spare": request.spares[host], "node": node, "address": seen.address, **of_this_run}
 
 
 def _turn(request: Request, host: str) -> dict[str, Any]:

@@ -29,7 +29,7 @@ OPTIONS: dict[str, Any] = {
     "hosts": {"type": "raw"},
     "batch": {"type": "str"},
 }
-Record = Mapping[str, Mapping[str, str]]
+Record = Mapping[str, Mapping[str, Any]]
 """See ``replacement.observe``."""
 
 
@@ -44,6 +44,7 @@ class Request:
         observations: of all these hosts.
         record: of an earlier run that has not finished.
         hooks: by host, the paths of its hooks.
+        extra_hooks: by host, see ``hooks.extra``.
         backup_kind: see ``backup_settings.kind``.
         site_steps: what site.yml would do now. It is empty if an earlier run has begun with a host.
         has_hosts_entries: some hosts get the names of all others in /etc/hosts.
@@ -55,13 +56,14 @@ class Request:
     observations: Mapping[str, Observation | None]
     record: Record = field(default_factory=dict)
     hooks: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    extra_hooks: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     batch: str = "1"
     backup_kind: str = ""
     site_steps: Sequence[Change] = ()
     has_hosts_entries: bool = False
 
     def stage_of(self, host: str) -> str:
-        return self.record.get(host, {}).get("stage", replacement.WAITING)
+        return str(self.record.get(host, {}).get("stage", replacement.WAITING))
 
     def at(self, *stages: str) -> list[str]:
         """The hosts of this run that are at one of these stages."""
@@ -118,6 +120,7 @@ def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Temp
         observations=observations,
         record=record,
         hooks=hook_files,
+        extra_hooks={host: hooks.extra(whole, host) for host in spares},
         batch=options["batch"] or "1",
         backup_kind=backup_settings.kind(whole),
         has_hosts_entries=bool(whole.details(task_vars["groups"]).hosts_entries),

@@ -182,3 +182,31 @@ def test_limit_is_advised_for_a_silent_host_only_if_the_playbook_allows_it(host,
     state = State(replace(request.state.wanted, allows_limit=allows_limit), {**request.observations, host: None})
     (refusal,) = plan(replace(request, state=state), check_mode=False).refusals
     assert (refusal.code, "--limit" in refusal.action) == ("Unreachable", allows_limit)
+
+
+def command_that_continues(record):
+    (work,) = unfinished.unfinished({"cp2": replace(asked({}).state.api, settings={"replacement": record})})
+    return work.variables
+
+
+def test_command_that_continues_has_the_extra_hooks_of_the_latest_run():
+    spares = {"w1": "", "w2": ""}
+    first_hooks = {"cluster_hook_reinstall": "wrong.yml", "cluster_hook_after_node": "after.yml"}
+    first = planned(spares, extra_hooks=dict.fromkeys(spares, first_hooks))
+    record = replacement.with_hosts({}, first.values["entries"])
+    assert command_that_continues(record) == {"replace_hosts": "w1,w2", **first_hooks}
+
+    record["w1"] = {**replacement.at_stage(record["w1"], replacement.LEAVING), "marks": {"labels": {}}}
+    second_hooks = {"cluster_hook_reinstall": "corrected.yml"}
+    second = planned(spares, record=record, extra_hooks=dict.fromkeys(spares, second_hooks))
+    record = replacement.with_hosts(record, second.values["entries"])
+    assert command_that_continues(record) == {"replace_hosts": "w1,w2", **second_hooks}
+    assert (record["w1"]["stage"], record["w1"]["marks"]) == (replacement.LEAVING, {"labels": {}})
+
+
+def test_command_that_continues_has_only_hooks_that_are_the_same_for_all_hosts():
+    record = {
+        host: {**entry(host, "waiting"), "extra_hooks": {"cluster_hook_reinstall": f"{host}.yml", "other": "a"}}
+        for host in ("w1", "w2")
+    }
+    assert command_that_continues(record) == {"replace_hosts": "w1,w2"}

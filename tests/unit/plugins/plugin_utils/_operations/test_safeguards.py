@@ -13,7 +13,7 @@ from ansible.vars.hostvars import HostVars
 from ansible.vars.manager import VariableManager
 
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import safeguards
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import variables
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import hooks, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.ansible_core import trust_as_template
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
@@ -204,3 +204,8 @@ def test_misspelt_hook_stops_an_operation_that_would_run_it(operation):
     inventory = load(w1={"hook_before_drain": "a.yml"})
     assert [error.code for error in safeguards.errors(operation, inventory)] == ["UnknownVariable"]
     assert safeguards.errors("reset", inventory) == []
+
+
+def test_only_hooks_of_the_command_line_count_as_extra_hooks():
+    inventory = load({"cluster_hook_after_node": "a.yml"}, extra={"cluster_hook_reinstall": "b.yml"})
+    assert hooks.extra(inventory, "w1") == {"cluster_hook_reinstall": "b.yml"}
