@@ -31,6 +31,14 @@ options:
     type: str
     choices: [reboot, upgrade, remove_node, replace]
     default: reboot
+  with_spare:
+    description:
+      - With O(operation=replace), the nodes whose place a machine with another name takes.
+      - A pod with a local volume on one of them would not start again, which is an error.
+    type: list
+    elements: str
+    default: []
+    version_added: 2.0.0
   reservations:
     description: Memory that nodes no longer offer to pods in the course of the run.
     type: list
@@ -107,6 +115,7 @@ def main() -> None:
                 "choices": ["reboot", "upgrade", "remove_node", "replace"],
                 "default": "reboot",
             },
+            "with_spare": {"type": "list", "elements": "str", "default": []},
             "reservations": {
                 "type": "list",
                 "elements": "dict",
@@ -135,7 +144,8 @@ def main() -> None:
             for node in nodes:
                 unmanaged.update(map(pods.title, filter(pods.is_unmanaged, pods.on_node(api, node))))
         operation, reservations = module.params["operation"], module.params["reservations"]
-        drains = forecast.Forecast(workloads, batches, seconds, operation, reservations)
+        with_spare = frozenset(module.params["with_spare"])
+        drains = forecast.Forecast(workloads, batches, seconds, operation, reservations, with_spare)
         findings, lost_data = [*drains.findings()], drains.lost_data()
     module.exit_json(changed=False, findings=findings, unmanaged=sorted(unmanaged), lost_data=lost_data)
 

@@ -286,7 +286,13 @@ def test_only_a_removal_loses_the_bare_pods_of_a_node_that_is_not_ready(api, nod
     run_pod(api, "bare", node)
     set_ready(api, node, "Unknown")
     result = {}
-    options = {"batches": [[node]], "operation": operation, "timeout_seconds": 300, "reservations": []}
+    options = {
+        "batches": [[node]],
+        "operation": operation,
+        "timeout_seconds": 300,
+        "reservations": [],
+        "with_spare": [],
+    }
     module = SimpleNamespace(params=options, exit_json=result.update)
     monkeypatch.setattr(drain_plan, "AnsibleModule", lambda **_specification: module)
     monkeypatch.setattr(drain_plan.kube_api, "local_admin", lambda _seconds: api)

@@ -51,6 +51,7 @@
   kubeadm.ha.drain_plan:
     operation: replace
     batches: "{{ replace_made.drains }}"
+    with_spare: "{{ replace_made.nodes_with_spare }}"
     timeout_seconds: "{{ replace_drain_timeout_seconds | default(omit) }}"
     ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
   delegate_to: "{{ replace_made.api_host }}"

@@ -37,6 +37,7 @@ class Forecast:
         seconds: the timeout of each drain.
         operation: the name of the playbook, with which its variables begin.
         reservations: the option of the module ``drain_plan`` with this name.
+        with_spare: likewise.
     """
 
     census: Census
@@ -44,6 +45,7 @@ class Forecast:
     seconds: int
     operation: str
     reservations: Sequence[Document] = ()
+    with_spare: frozenset[str] = frozenset()
 
     @property
     def removal(self) -> bool:
@@ -192,9 +194,16 @@ class Forecast:
             if any(name not in batch for name in self._scheduler.possible_nodes(pod, workload)):
                 continue
             pinned.append(pod)
-            if self.removal or not any(self._scheduler.possible_nodes(pod, workload)):
+            if self.removal or not self._can_return(pod, workload):
                 lost.append(pod)
         return pinned, lost
+
+    def _can_return(self, pod: Pod, workload: Workload) -> bool:
+        """Return whether a node takes the pod after the run. A spare gets the labels of a node, but not its volumes."""
+        return any(
+            not (name in self.with_spare and self._scheduler.has_volume_on(pod, name))
+            for name in self._scheduler.possible_nodes(pod, workload)
+        )
 
     def _budgets(self, pod: Pod) -> list[Document]:
         budgets = self.census.budgets.get(pod.name.partition("/")[0], ())

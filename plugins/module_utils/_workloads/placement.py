@@ -20,6 +20,7 @@ _UNITS = {"n": 1e-9, "u": 1e-6, "m": 1e-3, "": 1.0}
 _UNITS |= {unit: 1000.0**power for power, unit in enumerate("kMGTPE", 1)}
 _UNITS |= {f"{unit}i": 1024.0**power for power, unit in enumerate("KMGTPE", 1)}
 _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
+_HOSTNAME = "kubernetes.io/hostname"
 CORDON = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
 
 
@@ -100,6 +101,17 @@ def is_selected(node: Document, required: Mapping[str, Any] | None) -> bool:
         and all(_matches_expression(rule, fields) for rule in term.get("matchFields") or ())
         for term in required["nodeSelectorTerms"]
     )
+
+
+def selects_by_name(node: Document, required: Document) -> bool:
+    """Return whether this node meets a node affinity only through its name, so that no other machine ever will.
+
+    Storage drivers put this name into labels of their own. A zone can get another node.
+    """
+    name, labels = node["metadata"]["name"], node["metadata"].get("labels", {})
+    other_labels = {key: value for key, value in labels.items() if key != _HOSTNAME and value != name}
+    nameless = {"metadata": {"name": "", "labels": other_labels}}
+    return is_selected(node, required) and not is_selected(nameless, required)
 
 
 def tolerates(spec: Document, taint: Mapping[str, str]) -> bool:

@@ -48,6 +48,10 @@ class Scheduler:
         allowed = self._nodes_by_obstacle(pod, workload).get(_ALLOWED, ())
         return (name for name in allowed if self._unschedulable.get(name) != _CORDON)
 
+    def has_volume_on(self, pod: Pod, name: str) -> bool:
+        """Return whether a volume of the pod is on the machine of this node."""
+        return any(placement.selects_by_name(self._nodes[name], affinity) for affinity in self._affinities(pod))
+
     def schedule(
         self, pod: Pod, workload: Workload, batch: Collection[str], used: dict[str, Counter[str]], siblings: set[str]
     ) -> set[str]:
@@ -97,7 +101,7 @@ class Scheduler:
 
     def _nodes_by_obstacle(self, pod: Pod, workload: Workload) -> dict[str, list[str]]:
         """Group the nodes that can mount the pod's volumes by ``placement.obstacle``, with the emptiest node first."""
-        affinities = [self._affinity_by_claim[claim] for claim in pod.claims if claim in self._affinity_by_claim]
+        affinities = self._affinities(pod)
         rules = placement.node_rules(workload.spec)
         key = json.dumps([rules, affinities], sort_keys=True)
         if key not in self._filtered:
@@ -107,6 +111,9 @@ class Scheduler:
                 by_obstacle.setdefault(placement.obstacle(rules, self._nodes[name]), []).append(name)
             self._filtered[key] = by_obstacle
         return self._filtered[key]
+
+    def _affinities(self, pod: Pod) -> list[Document]:
+        return [self._affinity_by_claim[claim] for claim in pod.claims if claim in self._affinity_by_claim]
 
     def _candidates_for(self, term: Document) -> Collection[str]:
         """Return at least the nodes that match this term. That of a local volume names the label of one node."""

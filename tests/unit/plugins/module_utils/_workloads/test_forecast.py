@@ -87,6 +87,29 @@ def test_forecast(given, of_reboot, of_removal):
     assert found("remove_node", **given) == (of_reboot if of_removal is None else of_removal)
 
 
+def with_label(key, *values):
+    return {"nodeSelectorTerms": [{"matchExpressions": [{"key": key, "operator": "In", "values": [*values]}]}]}
+
+
+@pytest.mark.parametrize(
+    ("label", "with_spare", "errors"),
+    [
+        ("kubernetes.io/hostname", {"w1"}, ["WorkloadUnavailable"]),
+        ("topology.example.com/node", {"w1"}, ["WorkloadUnavailable"]),
+        ("kubernetes.io/hostname", {"w2"}, []),  # w1 is reinstalled
+        ("topology.kubernetes.io/zone", {"w1"}, []),  # the spare can be in this zone
+    ],
+)
+def test_pod_cannot_follow_a_local_volume_to_a_spare(label, with_spare, errors):
+    labels = {"kubernetes.io/hostname": "host1", "topology.example.com/node": "w1", "topology.kubernetes.io/zone": "a"}
+    workload = Workload("StatefulSet a/a", Counter(w1=1), {}, Counter(cpu=100))
+    census = Census({"w1": node("w1"), "w2": node("w2")}, [Pod("a/a-0", "w1", workload, claims=["a/data"])])
+    census.nodes["w1"]["metadata"]["labels"] = labels
+    census.volumes.append(Volume("pv", "a/data", with_label(label, labels[label])))
+    findings = Forecast(census, [["w1"], ["w2"]], 300, "replace", with_spare=frozenset(with_spare)).findings()
+    assert [one["code"] for one in findings if one["status"] == "fail"] == errors
+
+
 def test_pod_needs_its_containers_and_sidecars_or_its_largest_init_container():
     def container(cpu, memory, **more):
         return {"resources": {"requests": {"cpu": cpu, "memory": memory}}, **more}

@@ -210,3 +210,8 @@ def test_command_that_continues_has_only_hooks_that_are_the_same_for_all_hosts()
         for host in ("w1", "w2")
     }
     assert command_that_continues(record) == {"replace_hosts": "w1,w2"}
+
+
+def test_forecast_of_drains_is_told_which_nodes_do_not_come_back():
+    made = planned({"w1": "", "w2": "w3", "lb1": "lb2"}, new=["w3", "lb2"])
+    assert made.values["nodes_with_spare"] == ["w2"]
