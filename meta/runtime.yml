@@ -13,6 +13,7 @@ action_groups:
     - certificate_timer
     - kubeadm.ha.internal.certificates_plan
     - kubeadm.ha.internal.certificates_restart_check
+    - kubeadm.ha.internal.change_network_plan
     - cluster_backup
     - cluster_ca
     - cluster_ca_published
@@ -76,11 +77,13 @@ action_groups:
     - kubeadm.ha.internal.local_backup
     - local_proxy
     - network_agent
+    - kubeadm.ha.internal.network_change
     - kubeadm.ha.internal.next_boot
     - node_drain
     - node_endpoint
     - node_info
     - node_labels
+    - kubeadm.ha.internal.node_network
     - kubeadm.ha.internal.node_obstacles
     - node_ready
     - node_security
@@ -237,10 +240,12 @@ plugin_routing:
     internal.kubespray_node: *with_yaml
     local_proxy: *with_yaml
     network_agent: *with_yaml
+    internal.network_change: *with_yaml
     internal.next_boot: *with_yaml
     node_drain: *with_yaml
     node_endpoint: *with_yaml
     node_labels: *with_yaml
+    internal.node_network: *with_yaml
     internal.node_obstacles: *with_yaml
     node_ready: *with_yaml
     node_security: *with_yaml

@@ -37,7 +37,7 @@ class ActionModule(Delivering):
         host = self._task.delegate_to or self.variables["inventory_hostname"]
         inventory = Inventory.of_run([host], self.variables, self._templar)
         release = _planned_release(inventory, step)
-        digest = step["digest"]
+        digest = step.get("digest", "")
         if step.get("paused"):
             release, digest = rollout.paused_cilium(release), PAUSED_DIGEST + digest
         helm = Helm(inventory.cluster, self.store)
@@ -49,7 +49,9 @@ class ActionModule(Delivering):
         if installation.get("failed"):
             return installation
         options = {name: getattr(release, name) for name in ("name", "namespace", "state", "adopt", "timeout_seconds")}
-        if release.state != ABSENT:
+        if release.state == ABSENT:
+            options["force"] = step.get("force", False)
+        else:
             options |= {
                 "chart": self.send(helm.chart(release)),
                 "packed_values": base64.b64encode(json.dumps(release.values).encode()).decode(),
@@ -84,8 +86,10 @@ class ActionModule(Delivering):
 def _planned_release(inventory: Inventory, step: Mapping[str, Any]) -> Release:
     """Return the release from the inventory, with what the plan has decided for it."""
     key = f"{step['namespace']}/{step['name']}"
+    if step.get("force"):  # the inventory no longer has the former pod network
+        return Release(step["name"], step["namespace"], state=ABSENT)
     release = next(release for release in inventory.charts if release.key == key)
     if release.follows:
         release = presets.with_version(release, step["version"])
-    defaults = step.get("defaults", release.defaults)
-    return replace(release, defaults=defaults, wait=release.wait and step.get("wait", True))
+    defaults, overrides = step.get("defaults", release.defaults), step.get("overrides", {})
+    return replace(release, defaults=defaults, overrides=overrides, wait=release.wait and step.get("wait", True))

@@ -70,6 +70,12 @@ options:
     type: bool
     version_added: 2.0.0
     default: false
+  instead_of_record:
+    description: Objects that come first, in place of the record. The cluster then keeps that of its present network.
+    type: list
+    elements: dict
+    version_added: 2.0.0
+    default: []
   bundle:
     description: A folder that C(bundle.yml) has written. It has the manifests with a URL.
     type: str
@@ -132,4 +138,5 @@ class LookupModule(LookupBase):
         if self.get_option("paused"):
             rollout.pause_calico(objects, self.get_option("running_rules"))
         record = pod_network.record(network, objects, asked["cluster_calico_mode"], enforcer=enforcer)
-        return [record, *(bridge.OBJECTS if network == pod_network.BRIDGE else objects)]
+        first = self.get_option("instead_of_record") or [record]
+        return [*first, *(bridge.OBJECTS if network == pod_network.BRIDGE else objects)]

@@ -29,7 +29,7 @@ options:
       - Why they are drained. With V(remove_node), they do not come back.
       - With V(replace), which exists from 2.0.0 on, machines with empty disks take their place.
     type: str
-    choices: [reboot, upgrade, remove_node, replace]
+    choices: [reboot, upgrade, remove_node, replace, change_network]
     default: reboot
   with_spare:
     description:
@@ -112,7 +112,7 @@ def main() -> None:
             "batches": {"type": "list", "elements": "list", "required": True},
             "operation": {
                 "type": "str",
-                "choices": ["reboot", "upgrade", "remove_node", "replace"],
+                "choices": ["reboot", "upgrade", "remove_node", "replace", "change_network"],
                 "default": "reboot",
             },
             "with_spare": {"type": "list", "elements": "str", "default": []},

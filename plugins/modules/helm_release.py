@@ -71,7 +71,9 @@ options:
     default: false
   force:
     version_added: 1.1.0
-    description: Whether to upgrade a release that has this O(digest) already. This creates its deleted objects again.
+    description:
+      - Whether to upgrade a release that has this O(digest) already. This creates its deleted objects again.
+      - With O(state=absent), whether to uninstall a pod network, too.
     type: bool
     default: false
   skip_crds:

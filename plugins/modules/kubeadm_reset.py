@@ -125,6 +125,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._networks import (
     iptables,
     leftovers,
     network_removal,
+    node_side,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import etcd_protection, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._offline import images
@@ -373,6 +374,7 @@ class Reset:
 
     def _network_files(self) -> Iterator[Change]:
         yield from network_removal.files(self._module.run_command)
+        yield from node_side.removal()
 
     def _local_proxy(self) -> Iterator[Change]:
         """After the pods, because some pod networks ask the API when a pod ends."""

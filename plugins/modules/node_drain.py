@@ -49,10 +49,10 @@ options:
     description:
       - Who drains the node. The module writes it to the annotation C(kubeadm.ha/drain), and does not uncordon a node
         of another owner.
-      - The playbooks of this collection use V(upgrade), V(reboot), V(remove_node) and V(site). Every owner can take
-        over or remove the marks of the last two.
-      - A node with the mark V(upgrade), V(reboot) or V(cordoned), the mark of version 1.0, has to pass a probe pod
-        first. Only V(upgrade), V(reboot) and V(site), which run one, can take over or remove these marks.
+      - The playbooks of this collection use V(upgrade), V(reboot), V(change_network), V(remove_node) and V(site).
+        Every owner can take over or remove the marks of the last two.
+      - A node with one of the first three marks or with V(cordoned), the mark of version 1.0, has to pass a probe pod
+        first. Only these three owners and V(site), which run one, can take over or remove such a mark.
       - Without this option, a drain has the owner V(user), and O(state=schedulable) removes the mark of any owner.
     type: str
     version_added: 1.1.0
@@ -142,8 +142,8 @@ Object = dict[str, Any]
 USER = "user"
 OVERDUE_SECONDS = 10
 # The marks of runs that change the host. Such a node stays cordoned until one of the testers has run a probe pod on it.
-UNTESTED = ("upgrade", "reboot", "cordoned")
-TESTERS = ("upgrade", "reboot", "site")
+UNTESTED = ("upgrade", "reboot", "change_network", "cordoned")
+TESTERS = ("upgrade", "reboot", "change_network", "site")
 
 
 class Cluster:

@@ -12,7 +12,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.records import A
 
 BOOKS = sorted(path.stem for path in ROOT.glob("playbooks/*.yml"))
 OFFLINE = ("artifacts", "bundle")
-NO_LIMIT = ("pools", "recover", "remove_node", "replace", "self_hosting", "take_over_etcd")
+NO_LIMIT = ("change_network", "pools", "recover", "remove_node", "replace", "self_hosting", "take_over_etcd")
 CLUSTER = "[control_plane]\ncp1\ncp2\ncp3\n[workers]\nw1\n"
 OPTIONS = {
     "certificates": {"certificates_renew": True},

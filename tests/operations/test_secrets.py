@@ -29,6 +29,7 @@ UNKNOWN = ({"cluster_kubernetes_version": "1.99.0"}, "cluster_kubernetes_version
 # The variables, and the subject and the code of their error.
 WRONG = {
     "certificates.yml": ({"certificates_rotate_ca": "0123456789ab"}, "certificates_rotate_ca", "[Confirmation]"),
+    "change_network.yml": ({"change_network_batch": "?"}, "change_network_batch", INVALID),
     "encryption.yml": ({"encryption_action": "?"}, "encryption_action", INVALID),
     # Ansible checks this argument of the role, so the error has no code.
     "etcd_maintenance.yml": ({"etcd_maintenance_force": "?"}, "etcd_maintenance_force", "unable to convert to bool"),

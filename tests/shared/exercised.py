@@ -83,6 +83,7 @@ BY_FILE = {
     "tests/operations/test_reset.py": ("kubeadm_reset", "reset.yml", "reset_plan", "reset_variables"),
     "tests/operations/test_rotate_ca.py": ("certificates_restart_check", "cluster_ca", "cluster_ca_published"),
     "tests/operations/test_scale.py": ("remove_node.yml", "remove_node_hosts", "remove_node_plan"),
+    "tests/networks/test_change.py": ("change_network.yml", "change_network_plan", "network_change", "node_network"),
     "tests/applications/test_replace.py": ("replace.yml", "replace_input", "replace_plan", "replacement_record"),
     "tests/operations/test_secrets.py": (
         "export.yml",

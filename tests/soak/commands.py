@@ -2,11 +2,13 @@
 """One function for each operation. It prepares what a user would, such as the inventory, and returns the command."""
 
 import json
+import os
 import re
 import shutil
 import time
 
 import aging
+import parts
 import pod_ranges
 import replacements
 import signs
@@ -107,6 +109,19 @@ def replace(cluster, pick):
     return Command("replace", {"replace_hosts": name}, achieved=lambda: not replacements.marked([name]))
 
 
+def change_network(cluster, pick):
+    """Move to a network whose images are there. Without one, the run has to find nothing to do."""
+    later = {"bridge": [parts.CALICO, parts.CILIUM], parts.CALICO: [parts.CILIUM]}.get(cluster.network, [])
+    possible = [name for name in later if name in parts.possible(cluster.shape) and not parts.lack(name, os.environ)]
+    cluster.choose_network(choose(possible or [cluster.network], pick))
+
+    def has_ended():
+        path = "/api/v1/namespaces/kube-system/configmaps/kubeadm-ha-network"
+        return cluster.api.get(path)["data"]["network"] == cluster.network and not cluster.api.find(f"{path}-change")
+
+    return Command("change_network", achieved=has_ended)
+
+
 def pools(cluster, pick):
     """Declare a pool without machines, and delete it again."""
     given = {"cluster_pools": {"soak": {"addresses": ["192.0.2.0/24"]}}}
@@ -185,6 +200,7 @@ def snapshot(cluster, pick):
 
     def remember():
         cluster.memory.snapshots |= {str(path): written for path in {*cluster.owner.snapshots} - former}
+        cluster.memory.networks |= {str(path): cluster.network for path in {*cluster.owner.snapshots} - former}
         cluster.memory.restored = False
 
     given = {"snapshot_public_key": cluster.owner.public, "snapshot_directory": str(cluster.folder / "kept")}
@@ -194,6 +210,7 @@ def snapshot(cluster, pick):
 def restore(cluster, pick):
     memory, marker = cluster.memory, f"later-{time.time_ns()}"
     path = choose([*memory.snapshots], pick)
+    cluster.choose_network(memory.networks.get(path, cluster.network))
     cluster.api.create(SECRETS, {"metadata": {"name": marker}})
     given = {"recover_snapshot": path, "recover_private_key": str(cluster.owner.private)}
     diagnosis = Attempt(cluster, Command("recover", given)).complete()  # it fails if the cluster has a fault

@@ -17,6 +17,7 @@ from support import eventually, lab
 FEWEST_CHANGES = {
     "upgrade": 12,
     "replace": 12,
+    "change_network": 12,
     "restore": 8,
     "add_node": 6,
     "ca_stage": 4,

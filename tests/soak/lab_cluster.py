@@ -77,6 +77,8 @@ class Memory:
     """The acknowledged writes that the cluster must have."""
     snapshots: dict = field(default_factory=dict)
     """By path, the writes that a snapshot must have."""
+    networks: dict = field(default_factory=dict)
+    """By the path of a snapshot, its pod network."""
     restored: bool = False
     """Whether there was a restore after the newest snapshot."""
     state: str = ""
@@ -139,6 +141,17 @@ class Cluster:
     @property
     def _stack(self) -> list[str]:
         return [part for part in self.memory.parts if part in stack.PARTS]
+
+    @property
+    def network(self) -> str:
+        return next((part for part in self.memory.parts if part in stack.NETWORKS), "bridge")
+
+    def choose_network(self, name: str) -> None:
+        """Put it into the inventory, and give the nodes its images."""
+        if name != self.network:
+            chosen = [name] if name in stack.NETWORKS else []
+            self.memory.parts = [*(part for part in self.memory.parts if part != self.network), *chosen]
+            import_images(self.nodes, stack.archives(chosen))
 
     @functools.cached_property
     def _containerd_2(self) -> dict[str, str]:

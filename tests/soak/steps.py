@@ -13,6 +13,7 @@ OPERATIONS = {
     "remove_node": "remove_node",
     "replace": "replace",
     "pools": "pools",
+    "change_network": "change_network",
     "recover": "recover",
     "restore": "recover",
     "renew": "certificates",

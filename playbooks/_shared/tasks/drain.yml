@@ -7,6 +7,7 @@
 #   healthy    the nodes that have to be Ready before the drain
 #   seconds    the timeout for the drain, and for the return of the workloads
 # An upgrade and a reboot also pass the other values of their plan, such as nodes, cordoned, members, hooks and turns.
+# A change of the pod network adds the witnesses of each host and the fatal_warnings, for probe.yml.
 - name: Drain the node
   kubeadm.ha.node_drain:
     name: "{{ __drain.names[inventory_hostname] }}"

@@ -12,4 +12,6 @@
     __probe:
       api_host: "{{ __drain.api_host }}"
       nodes: "{{ ansible_play_batch | map('extract', __drain.names) | list }}"
+      witnesses: "{{ __drain.witnesses[inventory_hostname] | default({}) }}"
+      fatal_warnings: "{{ __drain.fatal_warnings | default([]) }}"
   when: inventory_hostname in __drain.names

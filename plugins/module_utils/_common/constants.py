@@ -35,7 +35,7 @@ POD_MANIFESTS = tuple(f"{MANIFESTS}/{pod}.yaml" for pod in CONTROL_PLANE_PODS)
 # Marks a node that node_drain has cordoned. The value is the owner.
 DRAINED = "kubeadm.ha/drain"
 # The playbooks do not run at the same time, so each may remove the marks of the others. Version 1.0 wrote "cordoned".
-PLAYBOOK_OWNERS = ("upgrade", "reboot", "remove_node", "site", "cordoned")
+PLAYBOOK_OWNERS = ("upgrade", "reboot", "change_network", "remove_node", "site", "cordoned")
 # On a node whose hooks have not ended, with the operation and the next hook, such as "reboot:after_node".
 OPEN_HOOK = "kubeadm.ha/hook"
 # The label of pods that a run starts to ask the cluster something.

@@ -28,7 +28,7 @@ from .._kubernetes import (
 from .._kubernetes import client as kube_api
 from .._kubernetes import dns as cluster_dns
 from .._load_balancer import local_proxy
-from .._networks import calico
+from .._networks import calico, change
 from .._node import own_node, static_pods
 from . import pool_facts
 
@@ -197,7 +197,8 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
         ``network`` and the names of its ``objects``. If the network ignores NetworkPolicy objects, ``ignored_policies``
         has the names of those that exist. For the network ``bridge``, ``applied`` is ``bridge.is_applied``. For
         Calico, it has ``calico.installation``, and the ``calico_mode`` of the last run. ``built_with_enforcer`` is
-        there if the first run has planned kube-router. For Cilium, ``xds_mode`` is how it configures Envoy.
+        there if the first run has planned kube-router. For Cilium, ``xds_mode`` is how it configures Envoy, and
+        ``kept_values`` are from its start beside another network. ``change`` is the record of an unfinished change.
 
     Raises:
         RequestFailed: the API server does not answer.
@@ -214,6 +215,10 @@ def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
         network |= {**calico.installation(api), "calico_mode": data.get("calico_mode", "")}
     if data["network"] == "cilium":
         network["xds_mode"] = ((api.find(_CILIUM_CONFIG) or {}).get("data") or {}).get("envoy-xds-mode", "")
+        if kept_values := records.read(api, change.CILIUM_VALUES):
+            network["kept_values"] = kept_values
+    if record := records.read(api, change.RECORD):
+        network["change"] = record
     if data["network"] in network_policies.IGNORED_BY and not any(api.each(network_policies.ENFORCERS)):
         policies = [entry["metadata"] for entry in api.get(network_policies.POLICIES)["items"]]
         network["ignored_policies"] = sorted(f"{policy['namespace']}/{policy['name']}" for policy in policies)

@@ -80,6 +80,17 @@ UPGRADED_ENTRIES = {
         "kubelet.service",
         *(f"{runtime.folder}/*" for runtime in _RUNTIMES),  # they name the pause image
     ),
+    "network": (
+        "cluster_calico_mode",
+        "cluster_network",
+        "cluster_network_manifests",
+        "bridge-network.service",
+        "/etc/sysctl.d/*cilium*",
+        "/etc/systemd/system/bridge-network.service",
+        "/opt/cni/bin/*",
+        "/opt/kubeadm-ha/bridge_network.py",
+        settings.NETWORK_MANAGER_CONF,
+    ),
     "container_runtime": (
         "cluster_container_runtime_version",
         "cluster_containerd_url",

@@ -118,7 +118,7 @@ class Change:
         return self._last()
 
     def _uninstall(self, content: Document) -> str:
-        if rendered.is_pod_network(content.get("manifest", "")):
+        if rendered.is_pod_network(content.get("manifest", "")) and not self._options.get("force"):
             found, action = "state: absent for a pod network", "If you are sure, uninstall it with Helm yourself."
             raise Refusal([Problem(CLUSTER, self._subject(), found, "that it stays", action, "FixedSetting")])
         if self._module._diff:

@@ -22,8 +22,11 @@ def described(name: str, record: Document) -> Document:
 
 
 def read(api: KubeApi, name: str) -> Document:
-    """Return a record. A damaged one counts as none, so that the run takes nothing out of the cluster."""
-    data = (api.find(f"{constants.CONFIG_MAPS}/{name}") or {}).get("data") or {}
+    return parse((api.find(f"{constants.CONFIG_MAPS}/{name}") or {}).get("data") or {})
+
+
+def parse(data: Document) -> Document:
+    """Return the record in a ConfigMap. A damaged one counts as none, so that a run deletes nothing because of it."""
     try:
         return dict(json.loads(data.get("record", "{}")))
     except (ValueError, TypeError):

@@ -8,8 +8,13 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import NamedTuple
 
+from .._common.constants import BRIDGE_CONFIGURATION
+
 IP_IN_IP = "IP-in-IP"
 BGP_PORT = "179/tcp"
+RENAMED_BY_CILIUM = ".cilium_bak"
+"""Cilium adds this to the names of all other CNI configurations."""
+CILIUM_PORT, CILIUM_PORT_BESIDE_FLANNEL = 8472, 8473
 
 CALICO_PORTS = {"vxlan": ("4789/udp",), "ipip": (BGP_PORT, IP_IN_IP), "bgp": (BGP_PORT,)}
 """What nodes send to each other, by value of ``cluster_calico_mode``."""
@@ -35,6 +40,13 @@ class Network(NamedTuple):
         kubeconfig: the file with which the plugin calls the API.
         address_annotation: where a Node object has the address to which other nodes send the packets of pods.
         policies: the API paths of its own kinds of policies that can apply in kube-system.
+        bridges: those of its interfaces that other networks have, too.
+        leases: the folders in which its plugins keep the addresses of pods.
+        comment: how the comments begin on its rules in the kernel's own chains.
+        route_protocols: those of its routes that do not end with one of its interfaces.
+        api_group: that of its definitions.
+        own_kinds: the name and the API path of each kind that users create, and that other networks ignore.
+        node_annotations: how the keys of its annotations on Node objects begin.
     """
 
     name: str
@@ -53,6 +65,13 @@ class Network(NamedTuple):
     kubeconfig: str = ""
     address_annotation: str = ""
     policies: tuple[str, ...] = ()
+    bridges: tuple[str, ...] = ()
+    leases: tuple[str, ...] = ()
+    comment: str = ""
+    route_protocols: tuple[str, ...] = ()
+    api_group: str = ""
+    own_kinds: tuple[tuple[str, str], ...] = ()
+    node_annotations: tuple[str, ...] = ()
 
     @property
     def title(self) -> str:
@@ -79,12 +98,25 @@ CALICO = Network(
         "crd.projectcalico.org/v1/globalnetworkpolicies",
         "crd.projectcalico.org/v1/namespaces/kube-system/networkpolicies",
     ),
+    comment="cali:",
+    route_protocols=("bird", "80"),
+    api_group="crd.projectcalico.org",
+    own_kinds=(
+        ("GlobalNetworkPolicy", "crd.projectcalico.org/v1/globalnetworkpolicies"),
+        ("NetworkPolicy.crd.projectcalico.org", "crd.projectcalico.org/v1/networkpolicies"),
+        ("HostEndpoint", "crd.projectcalico.org/v1/hostendpoints"),
+        ("BGPPeer", "crd.projectcalico.org/v1/bgppeers"),
+        ("AdminNetworkPolicy", "policy.networking.k8s.io/v1alpha1/adminnetworkpolicies"),
+        ("BaselineAdminNetworkPolicy", "policy.networking.k8s.io/v1alpha1/baselineadminnetworkpolicies"),
+        ("ClusterNetworkPolicy", "policy.networking.k8s.io/v1alpha2/clusternetworkpolicies"),
+    ),
+    node_annotations=("projectcalico.org/",),
 )
 CILIUM = Network(
     name="cilium",
     plugin="cilium-cni",
     agent="cilium",
-    ports=("4240/tcp", "8472/udp"),
+    ports=("4240/tcp", f"{CILIUM_PORT}/udp"),
     interfaces=("cilium_*",),
     chains=("CILIUM_", "OLD_CILIUM_"),  # it renames the former ones while it starts
     folders=("/var/run/cilium",),
@@ -96,6 +128,12 @@ CILIUM = Network(
         "cilium.io/v2/ciliumclusterwidenetworkpolicies",
         "cilium.io/v2/namespaces/kube-system/ciliumnetworkpolicies",
     ),
+    api_group="cilium.io",
+    own_kinds=(
+        ("CiliumClusterwideNetworkPolicy", "cilium.io/v2/ciliumclusterwidenetworkpolicies"),
+        ("CiliumNetworkPolicy", "cilium.io/v2/ciliumnetworkpolicies"),
+    ),
+    node_annotations=("network.cilium.io/", "io.cilium."),
 )
 FLANNEL = Network(
     name="flannel",
@@ -106,10 +144,42 @@ FLANNEL = Network(
     chains=("FLANNEL-",),
     folders=("/run/flannel",),
     address_annotation="flannel.alpha.coreos.com/public-ip",
+    tables=("ip flannel-ipv4", "ip6 flannel-ipv6"),
+    bridges=("cni0",),
+    leases=("/var/lib/cni/networks/cbr0", "/var/lib/cni/flannel"),
+    comment="flanneld ",
+    route_protocols=("boot",),  # with the backend host-gw
+    node_annotations=("flannel.alpha.coreos.com/",),
+)
+BRIDGE = Network(
+    name="bridge",
+    plugin="bridge",
+    agent="",
+    ports=(),
+    interfaces=(),
+    chains=(),
+    folders=(),
+    bridges=("cni0",),
+    leases=("/var/lib/cni/networks/bridge",),
+    route_protocols=("98",),
 )
 
 ALL = (CALICO, CILIUM, FLANNEL)
 BY_NAME = {network.name: network for network in ALL}
+OF_NODES = {**BY_NAME, BRIDGE.name: BRIDGE}
+"""Also the collection's own network, which has no agent."""
+
+
+def of_configuration(file_name: str) -> str:
+    """Return the name of the network that has written this file in the folder of CNI configurations, or empty."""
+    file_name = file_name.removesuffix(RENAMED_BY_CILIUM)
+    if file_name == BRIDGE_CONFIGURATION:
+        return BRIDGE.name
+    return next((name for name in BY_NAME if name in file_name), "")
+
+
+def cilium_ports(tunnel_port: int) -> tuple[str, ...]:
+    return tuple(port.replace(str(CILIUM_PORT), str(tunnel_port)) for port in CILIUM.ports)
 
 
 def of_plugins(types: Collection[str]) -> Network | None:
@@ -120,4 +190,4 @@ def of_plugins(types: Collection[str]) -> Network | None:
 def all_ports() -> list[str]:
     """Return the TCP and UDP ports of all networks and modes."""
     ports = set[str]().union(*CALICO_PORTS.values(), *(network.ports for network in ALL))
-    return sorted(ports - {IP_IN_IP})
+    return sorted({*ports, *cilium_ports(CILIUM_PORT_BESIDE_FLANNEL)} - {IP_IN_IP})

@@ -135,6 +135,38 @@ def of_policies(saved: str) -> str:
     return text
 
 
+def of_network(saved: str, network: descriptions.Network, masquerade: str = "") -> str:
+    """Like ``removal``, for the rules of one pod network."""
+    text = ""
+    for table in _tables(saved):
+        chains = {chain for chain in table.chains if chain.startswith(network.chains)}
+        rules = [
+            line
+            for words, line in table.rules
+            if words[1] not in chains
+            and (
+                _target(words) in chains
+                or (network.comment and _after(words, "--comment").startswith(network.comment))
+                or _is_masquerade(words, masquerade)
+            )
+        ]
+        text += _without(table, chains, rules)
+    return text
+
+
+def of_containers(saved: str, cni_network: str) -> str:
+    """Like ``removal``, for the host ports of the containers in the CNI network with this name."""
+    text = ""
+    for table in _tables(saved):
+        jumps = [
+            (_target(words), line)
+            for words, line in table.rules
+            if (match := _CONTAINER.search(_after(words, "--comment"))) and match[1] == cni_network
+        ]
+        text += _without(table, {target for target, _line in jumps}, [line for _target, line in jumps])
+    return text
+
+
 def _without(table: _Table, chains: Collection[str], rules: Collection[str]) -> str:
     lines = [f"-D {line[len('-A ') :]}" for line in rules]
     lines += [f"-{step} {chain}" for step in "FX" for chain in table.chains if chain in chains]
@@ -165,5 +197,9 @@ def _owned(words: list[str], chains: Collection[str], masquerade: str) -> bool:
         return True
     if _after(words, "-i", "-o", "--match-set").startswith(_KUBE_ROUTER):
         return True
+    return _is_masquerade(words, masquerade)
+
+
+def _is_masquerade(words: list[str], masquerade: str) -> bool:
     own = ["-A", "POSTROUTING", "-s", masquerade, "!", "-d", masquerade, "-j", "MASQUERADE"]
     return bool(masquerade) and words == own

@@ -14,7 +14,7 @@ import contextlib
 import ipaddress
 import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from fnmatch import fnmatchcase
 
 from .._common import pod_manifest, yaml_text
@@ -35,17 +35,17 @@ _LINKS = (
 _CALICO_LINK = re.compile(r"cali(?:[0-9a-f]{11}|co\w*)")
 # The names of the CNI networks of this collection, Calico, Flannel, kube-router and Cilium.
 NETWORKS = ("bridge", "k8s-pod-network", "cbr0", "mynet", "cilium")
-_RENAMED = ".cilium_bak"  # Cilium adds this to the names of all other CNI configurations
-_CNI_NAMES = re.compile(r"calico|flannel|cilium|kuberouter|multus", re.IGNORECASE)
+_RENAMED = descriptions.RENAMED_BY_CILIUM
+_CNI_NAMES = re.compile(r"calico|flannel|cilium|kuberouter|multus|^00-kubeadm-ha-", re.IGNORECASE)
 # A network without interfaces. Its file comes first, and all installations have its plugin.
 NO_NETWORK_FILE = "00-kubeadm-ha-reset.conflist"
 NO_NETWORK = json.dumps({"cniVersion": "0.4.0", "name": "kubeadm-ha-reset", "plugins": [{"type": "loopback"}]}) + "\n"
 _VIRTUAL_SERVER = re.compile(r"^(TCP|UDP|SCTP)\s+(?:([0-9A-F]{8})|(\[[0-9a-f:]+\])):([0-9A-F]{4})\s", re.MULTILINE)
 
 
-def links(names: Iterable[str]) -> list[str]:
-    """The network interfaces of a cluster."""
-    similar = (name for name in names if any(fnmatchcase(name, pattern) for pattern in _LINKS))
+def links(names: Iterable[str], patterns: Collection[str] = _LINKS) -> list[str]:
+    """The network interfaces of a cluster, or of the network with these patterns."""
+    similar = (name for name in names if any(fnmatchcase(name, pattern) for pattern in patterns))
     return sorted(name for name in similar if not name.startswith("cali") or _CALICO_LINK.fullmatch(name))
 
 

@@ -7,14 +7,12 @@ from __future__ import annotations
 
 import functools
 import os
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from .._common.changes import Change
 from .._system import mounts
 from .._system.commands import Runner, output_of
 from . import descriptions, proxy_rules
-
-FOLDERS = tuple(folder for network in descriptions.ALL for folder in network.folders)
 
 
 def tables_and_sets() -> Iterator[Change]:
@@ -26,11 +24,11 @@ def tables_and_sets() -> Iterator[Change]:
     yield from proxy_rules.sets([network.ip_sets for network in descriptions.ALL])
 
 
-def files(run: Runner) -> Iterator[Change]:
-    for folder in FOLDERS:
+def files(run: Runner, networks: Collection[descriptions.Network] = descriptions.ALL) -> Iterator[Change]:
+    for folder in (folder for network in networks for folder in network.folders):
         if names := mounts.content(folder):
             yield Change(f"content of {folder}", "\n".join(names), "", functools.partial(_empty, run, folder))
-    for path in (path for network in descriptions.ALL for path in network.files):
+    for path in (path for network in networks for path in network.files):
         if os.path.exists(path):
             yield Change(path, "there", "removed", functools.partial(os.unlink, path))
 

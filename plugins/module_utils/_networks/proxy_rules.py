@@ -64,15 +64,15 @@ def rules(run: Runner, select: Callable[[str], str]) -> Iterator[Change]:
             yield Change(f"rules of {tool}", iptables.names(removal), "", remove)
 
 
-def tables(other_tables: Collection[str] = ()) -> Iterator[Change]:
+def tables(other_tables: Collection[str] = (), *, of_proxy: bool = True) -> Iterator[Change]:
     for name, delete in netlink.tables().items():
-        if name in ("ip kube-proxy", "ip6 kube-proxy", *other_tables):
+        if name in other_tables or (of_proxy and name in ("ip kube-proxy", "ip6 kube-proxy")):
             yield Change(f"table {name} of nftables", "there", "removed", delete)
 
 
-def sets(other_patterns: Collection[str] = ()) -> Iterator[Change]:
+def sets(other_patterns: Collection[str] = (), *, of_proxy: bool = True) -> Iterator[Change]:
     for name, delete in netlink.sets().items():
-        if _SETS.match(name) or any(re.fullmatch(pattern, name) for pattern in other_patterns):
+        if (of_proxy and _SETS.match(name)) or any(re.fullmatch(pattern, name) for pattern in other_patterns):
             yield Change(f"ipset {name}", "there", "removed", functools.partial(_destroy_set, name, delete))
 
 

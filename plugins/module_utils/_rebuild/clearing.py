@@ -25,7 +25,7 @@ from .._common.files import finish_together, read_text, write_atomic
 from .._etcd import data_dir as etcd_data
 from .._load_balancer import endpoint_use
 from .._load_balancer.virtual_ip_probe import KUBE_VIP_MANIFEST
-from .._networks import leftovers
+from .._networks import leftovers, node_side, single_removal
 from .._node import own_node, static_pods, stopped_pods
 from .._pki import files as pki
 from .._pki import x509
@@ -76,6 +76,8 @@ def clear(module: AnsibleModule, host_plan: Mapping[str, Any], restored_etcd_id:
     if virtual_ip := leftovers.kube_vip(read_text(KUBE_VIP_MANIFEST) or ""):
         address, interface = virtual_ip
         module.run_command(["ip", "address", "delete", address, "dev", interface])
+    for name in host_plan.get("other_networks", ()):
+        single_removal.remove(module.run_command, name, host_plan["pod_subnet"])
     if host_plan["loses_pods"]:
         _remove_network(module)
     # The manifests go first. After a power failure, etcd would otherwise start without its data.
@@ -118,6 +120,8 @@ def _rename_logs(node: str) -> None:
 
 def _remove_network(module: AnsibleModule) -> None:
     """Remove the pod network. The node may get another subnet, and no pod would start with the former bridge."""
+    for change in list(node_side.removal()):
+        change.apply()
     module.run_command(["systemctl", "try-restart", "bridge-network.service"])
     for path in (f"{constants.CNI_CONFIGURATIONS}/{constants.BRIDGE_CONFIGURATION}", "/run/flannel/subnet.env"):
         with contextlib.suppress(FileNotFoundError):

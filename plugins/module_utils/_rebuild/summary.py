@@ -12,7 +12,9 @@ from typing import Any
 
 from .._common import constants
 from .._facts import cluster_facts
+from .._kubernetes import records
 from .._kubernetes.network_policies import ENFORCER
+from .._networks import change
 from .._pki import x509
 from .._security import keys
 from .._snapshot import contents, database
@@ -23,7 +25,8 @@ _NEEDED_KEYS = re.compile(
     r"(?P<prefix>.*?)/(?P<name>namespaces/kube-system|minions/[^/]+|secrets/[^/]+/[^/]+|\w+webhookconfigurations/[^/]+"
     rf"|daemonsets/[^/]+/{ENFORCER}"
     r"|daemonsets/kube-system/kube-proxy|deployments/kube-system/coredns|configmaps/kube-system/(kubeadm-config"
-    rf"|kubelet-config[-.\d]*|kube-proxy|extension-apiserver-authentication|{constants.NETWORK_RECORD_NAME}))"
+    rf"|kubelet-config[-.\d]*|kube-proxy|extension-apiserver-authentication|{constants.NETWORK_RECORD_NAME}"
+    rf"|{change.RECORD}|{change.CILIUM_VALUES}))"
 )
 
 
@@ -77,6 +80,9 @@ def of_data(data: contents.View) -> dict[str, Any]:
         "has_dns": "deployments/kube-system/coredns" in values,
         "has_enforcer": ENFORCER in matching("daemonsets/"),
         "network": config_maps.get(constants.NETWORK_RECORD_NAME, {}).get("network", ""),
+        "calico_mode": config_maps.get(constants.NETWORK_RECORD_NAME, {}).get("calico_mode", ""),
+        "network_change": records.parse(config_maps.get(change.RECORD, {})),
+        "cilium_values": records.parse(config_maps.get(change.CILIUM_VALUES, {})),
         "nodes": matching("minions/"),
         "used_keys": sorted({value for name, value in values.items() if name.startswith("secrets/")}),
         "webhooks": sorted(name for name, blocks in matching(r"\w+webhookconfigurations/").items() if blocks),

@@ -139,8 +139,11 @@ def _outcome(pod: Document) -> dict[str, Any]:
     return {}
 
 
-def add_targets(api: KubeApi, pods: dict[str, dict[str, Any]]) -> None:
-    """Give each running pod the keys that ``probe_traffic.send`` reads."""
+def add_targets(api: KubeApi, pods: dict[str, dict[str, Any]], witnesses: Collection[str] = ()) -> None:
+    """Give each running pod the keys that ``probe_traffic.send`` reads.
+
+    The pods on the nodes ``witnesses`` and all other pods are each other's peers.
+    """
     ready_nodes = {node["metadata"]["name"] for node in api.each("/api/v1/nodes") if is_ready(node)}
     dns_pods = {
         pod["spec"]["nodeName"]: [address["ip"] for address in pod["status"].get("podIPs", ())]
@@ -162,3 +165,6 @@ def add_targets(api: KubeApi, pods: dict[str, dict[str, Any]]) -> None:
         peers = {peer: pods[peer]["addresses"] for peer in (ring[index + 1 :] + ring[:index])[:_PEERS]}
         further_peers = [pair for pair in dns_pods.items() if pair[0] not in (node, *peers)]
         pods[node] |= {**common, "node": node, "peers": dict([*peers.items(), *further_peers][:_PEERS])}
+        if witnesses:
+            opposite = (peer for peer in ring if (peer in witnesses) != (node in witnesses))
+            pods[node]["peers"] = {peer: pods[peer]["addresses"] for peer in opposite}

@@ -39,7 +39,7 @@ options:
       - Other differences stay, and a host without a record gets none. O(plan) has no effect.
     type: list
     elements: str
-    choices: [kubernetes, container_runtime]
+    choices: [kubernetes, network, container_runtime]
     version_added: 1.2.0
 """
 

@@ -34,6 +34,12 @@ options:
     type: list
     elements: str
     default: []
+  witnesses:
+    description: For V(start), more nodes. Their pods and those of O(nodes) send requests to each other.
+    type: list
+    elements: str
+    default: []
+    version_added: 2.0.0
   pod:
     description: For V(try), the entry of this node in RV(pods).
     type: dict
@@ -117,12 +123,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import probe
 def start(options: dict[str, Any]) -> dict[str, Any]:
     api = kube_api.local_admin()
     group = temporary.Group(api)
+    nodes = {*options["nodes"], *options["witnesses"]}
     try:
-        pods = temporary.with_retries(
-            lambda: probe_pods.start(api, group, {*options["nodes"]}, options["timeout_seconds"])
-        )
+        pods = temporary.with_retries(lambda: probe_pods.start(api, group, nodes, options["timeout_seconds"]))
         if options["traffic"]:
-            temporary.with_retries(lambda: probe_pods.add_targets(api, pods))
+            temporary.with_retries(lambda: probe_pods.add_targets(api, pods, options["witnesses"]))
     except RequestFailed as error:
         pods = {node: {"findings": [probe_pods.not_possible(node, error.reason)]} for node in options["nodes"]}
     return {"name": group.name, "pods": pods}
@@ -153,6 +158,7 @@ def main() -> None:
         argument_spec={
             "step": {"type": "str", "choices": [*steps], "required": True},
             "nodes": {"type": "list", "elements": "str", "default": []},
+            "witnesses": {"type": "list", "elements": "str", "default": []},
             "pod": {"type": "dict", "default": {}},
             "traffic": {"type": "bool", "default": True},
             "name": {"type": "str"},

@@ -21,7 +21,8 @@ from .._state.unfinished import DRAIN, RESTORE, Unfinished
 
 # Not reset.yml and remove_node.yml: advice names them only as a choice for a person.
 _PLAYBOOK = re.compile(
-    r"\b(recover|site|upgrade|reboot|certificates|encryption|etcd_maintenance|pools)(?:\.yml| -i INVENTORY)"
+    r"\b(recover|site|upgrade|reboot|certificates|encryption|etcd_maintenance|pools|change_network)"
+    r"(?:\.yml| -i INVENTORY)"
 )
 _VARIABLE = re.compile(r"(?:-e|with) ([a-z]+_\w+)=([^\s,]*[^\s,.])")
 # No command helps, until a person has changed the input.

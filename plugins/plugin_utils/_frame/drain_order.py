@@ -29,6 +29,7 @@ from .._state.observation import Observation
 _SERVERS, _WORKERS, _BALANCERS = "servers", "workers", "load_balancers"
 KINDS = (_SERVERS, _WORKERS, _BALANCERS)
 """The kinds of hosts, in the order in which they go down."""
+WORKERS_FIRST = (_WORKERS, _SERVERS, _BALANCERS)
 
 
 @dataclass
@@ -36,7 +37,7 @@ class DrainOrder:
     """The order of one run. All hosts are inventory names.
 
     Attributes:
-        batches: by kind of host, the lists of hosts that go down together, in their order.
+        batches: by kind of host, the lists of hosts that go down together. Kinds and lists are in their order.
         size: how many workers may be in one batch.
         later: the hosts that wait for the next run.
         resumed: the hosts that an earlier run has left unfinished, and that this run finishes before its first batch.
@@ -53,9 +54,13 @@ class DrainOrder:
     refusals: list[Problem] = field(default_factory=list)
     warnings: list[Problem] = field(default_factory=list)
 
+    def in_order(self) -> list[list[str]]:
+        """Return the batches of all kinds, in the order in which they go down."""
+        return [batch for batches in self.batches.values() for batch in batches]
+
     def hosts(self) -> list[str]:
         """Return the hosts of this run, in the order in which they go down."""
-        return [host for kind in KINDS for batch in self.batches[kind] for host in batch]
+        return [host for batch in self.in_order() for host in batch]
 
     def lines(self) -> list[str]:
         """Return the lines that describe this order in the printed plan."""
@@ -73,11 +78,10 @@ class DrainOrder:
     def answer(self, node_names: Mapping[str, str]) -> dict[str, Any]:
         """Return the order as the next plays read it. ``node_names`` has the name of each host that is a node."""
         hosts_by_kind = {kind: [host for batch in self.batches[kind] for host in batch] for kind in KINDS}
-        all_batches = [batch for kind in KINDS for batch in self.batches[kind]]
         return {
             **hosts_by_kind,
             "sizes": [len(batch) for batch in self.batches[_WORKERS]] or [1],
-            "drains": [[node_names[host] for host in batch] for batch in all_batches if batch[0] in node_names],
+            "drains": [[node_names[host] for host in batch] for batch in self.in_order() if batch[0] in node_names],
             "later": self.later,
             "resumed": self.resumed,
             "begun": self.begun,
@@ -163,7 +167,7 @@ class _Position(NamedTuple):
     The fields are compared from first to last, and False comes before True.
 
     Attributes:
-        kind_index: the index of the host's kind in ``KINDS``.
+        kind_index: the place of the host's ``kind`` in the order of the kinds.
         is_untouched: False for a host that an interrupted run has begun with, so that it comes first.
         has_virtual_ip: the holder of the virtual IP comes last, so that the address moves only once.
         zones: the zones of a worker. They are empty for other hosts.
@@ -173,13 +177,18 @@ class _Position(NamedTuple):
     is_untouched: bool
     has_virtual_ip: bool
     zones: tuple[str, ...]
-
-    @property
-    def kind(self) -> str:
-        return KINDS[self.kind_index]
+    kind: str
 
 
-def decide(state: State, hosts: Collection[str], batch: str, max_nodes: str, *, begins_here: bool = True) -> DrainOrder:
+def decide(
+    state: State,
+    hosts: Collection[str],
+    batch: str,
+    max_nodes: str,
+    *,
+    begins_here: bool = True,
+    kinds: Sequence[str] = KINDS,
+) -> DrainOrder:
     """Put these hosts in order, and decide what happens to the leftovers of interrupted runs.
 
     Args:
@@ -188,14 +197,15 @@ def decide(state: State, hosts: Collection[str], batch: str, max_nodes: str, *, 
         batch: the size of a batch of workers, as a number or a percentage.
         max_nodes: how many hosts one run may take down. An empty text means all.
         begins_here: False if the run has other steps before the first of these hosts.
+        kinds: the order of the kinds of hosts.
     """
     leftovers = _Leftovers(state)
-    positions = {host: _position(host, state, leftovers) for host in sorted(hosts)}
+    positions = {host: _position(host, state, leftovers, kinds) for host in sorted(hosts)}
     ordered = sorted(positions, key=lambda host: positions[host])  # the sort is stable, so names break ties
     count = int(max_nodes) if max_nodes else len(hosts)
     this_run, later = ordered[:count], ordered[count:]
     size = _batch_size(batch, len(state.wanted.workers & set(hosts)))
-    order = DrainOrder(batches=_batches(this_run, positions, size), size=size, later=later)
+    order = DrainOrder(batches=_batches(this_run, positions, size, kinds), size=size, later=later)
 
     # A half-done host can wait for its batch only if that is the first thing that the run does.
     continued = set()
@@ -238,13 +248,14 @@ def _kind(host: str, state: State, leftovers: _Leftovers) -> str:
     return _BALANCERS
 
 
-def _position(host: str, state: State, leftovers: _Leftovers) -> _Position:
+def _position(host: str, state: State, leftovers: _Leftovers, kinds: Sequence[str]) -> _Position:
     kind = _kind(host, state, leftovers)
     return _Position(
-        kind_index=KINDS.index(kind),
+        kind_index=kinds.index(kind),
         is_untouched=host not in leftovers.in_progress,
         has_virtual_ip=bool(state.answered[host].virtual_ip.get("has_address")),
         zones=state.zones_of(host) if kind == _WORKERS else (),
+        kind=kind,
     )
 
 
@@ -256,10 +267,10 @@ def _batch_size(batch: str, worker_count: int) -> int:
 
 
 def _batches(
-    ordered: Sequence[str], positions: Mapping[str, _Position], workers_per_batch: int
+    ordered: Sequence[str], positions: Mapping[str, _Position], workers_per_batch: int, kinds: Sequence[str]
 ) -> dict[str, list[list[str]]]:
     """Cut the ordered hosts into batches, by kind. Hosts other than workers go down alone."""
-    batches: dict[str, list[list[str]]] = {kind: [] for kind in KINDS}
+    batches: dict[str, list[list[str]]] = {kind: [] for kind in kinds}
     for position, group in groupby(ordered, key=lambda host: positions[host]):
         hosts = list(group)
         size = workers_per_batch if position.kind == _WORKERS else 1

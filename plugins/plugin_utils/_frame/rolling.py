@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -194,11 +194,18 @@ def answer(wanted: Wanted, seen: Mapping[str, Observation | None], made: Rolling
 
 
 def take_turns(
-    made: Rolling, state: State, hosts: dict[str, str], batch: str, most: str, *, begins_here: bool = True
+    made: Rolling,
+    state: State,
+    hosts: dict[str, str],
+    batch: str,
+    most: str,
+    *,
+    begins_here: bool = True,
+    kinds: Sequence[str] = drain_order.KINDS,
 ) -> None:
     """Order these hosts, and remove those from them that wait for the next run."""
     if not drain_order.check("", batch, most):
-        made.order = drain_order.decide(state, hosts, batch, most, begins_here=begins_here)
+        made.order = drain_order.decide(state, hosts, batch, most, begins_here=begins_here, kinds=kinds)
     made.refusals += made.order.refusals
     made.warnings += made.order.warnings
     for host in made.order.later:

@@ -16,7 +16,12 @@ from .approval import VARIABLE as APPROVAL
 
 _HOOKS = ("cluster_hook_before_drain", "cluster_hook_after_node")
 # The operations that drain nodes. Confirmations are not listed, because a run without its confirmation is refused.
-LIMITS = {"upgrade": "upgrade_max_nodes", "reboot": "reboot_max_nodes", "remove_node": "remove_node_least_voters"}
+LIMITS = {
+    "upgrade": "upgrade_max_nodes",
+    "reboot": "reboot_max_nodes",
+    "change_network": "change_network_max_nodes",
+    "remove_node": "remove_node_least_voters",
+}
 
 
 def errors(operation: str, inventory: Inventory) -> list[Problem]:

@@ -13,7 +13,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 
-from . import pod_network, subnets
+from . import network_moves, pod_network, subnets
 from .pod_network import Document
 
 VARIABLE = "cluster_calico_mode"
@@ -56,7 +56,9 @@ def check_running(mode: str, network: Mapping[str, Any], *, has_run: bool) -> li
         return []
     running_mode = running[0] if len(running) == 1 else recorded
     action = f"Set it to {running_mode}." if running_mode else "Run site.yml without it."
-    action += " No run changes the mode of a cluster, because that interrupts the traffic of all pods."
+    action += " A running cluster can change its mode only to vxlan."
+    if network_moves.is_possible(pod_network.CALICO, pod_network.CALICO, " and ".join(running), mode):
+        action = f"Run change_network.yml, which moves the cluster to {mode}. Or set it to {running_mode}."
     expected = f"the mode of the cluster's IPPool objects ({', '.join(running) or 'not known yet'})"
     return [Problem(CLUSTER, VARIABLE, mode or "no value", expected, action, "FixedSetting")]
 

@@ -37,6 +37,7 @@ class Needs:
         ignored: codes of the problems that the user ignores, in lower case.
         metallb: the nodes run MetalLB.
         calico_mode: the value of ``cluster_calico_mode``, or empty.
+        cilium_port: that of Cilium's tunnel, if the cluster has recorded another one than the default.
         exposes_metrics: the value of ``cluster_expose_metrics``.
     """
 
@@ -51,6 +52,7 @@ class Needs:
     ignored: frozenset[str] = frozenset()
     metallb: bool = False
     calico_mode: str = ""
+    cilium_port: int = 0
     exposes_metrics: bool | None = None
 
     @classmethod

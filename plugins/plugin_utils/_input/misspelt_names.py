@@ -46,6 +46,7 @@ _SAFEGUARDS = {
     rf"|cluster_(hooks?_(after|post)\w*|(after|post)_{_DRAIN}_hook)",
     "upgrade_max_nodes": rf"upgrade_({_NODE_LIMIT})|max_upgrade_nodes",
     "reboot_max_nodes": rf"reboot_({_NODE_LIMIT})|max_reboot_nodes",
+    "change_network_max_nodes": rf"(change_network|network_change)_({_NODE_LIMIT})",
     "remove_node_least_voters": r"remove_node_(least|min|minimum)_(voter|member)s?",
 }
 _SAME_WORDS = {"dir": "directory", "folder": "directory", "retention": "keep", "serial": "batch", "pubkey": "publickey"}

@@ -16,8 +16,9 @@ from typing import Any
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import node_side
 
-from . import subnets
+from . import network_moves, subnets
 
 BRIDGE, CALICO, CILIUM, FLANNEL, MANIFEST, NONE = "bridge", "calico", "cilium", "flannel", "manifest", "none"
 NETWORKS = (BRIDGE, CALICO, CILIUM, FLANNEL, MANIFEST, NONE)
@@ -324,10 +325,11 @@ def check_record(network: str, objects: Iterable[str], found: Mapping[str, Any])
             action = "This run does not change the pod network, and does not repair it."
             return [], [Problem(CLUSTER, "cluster_network", network, expected, action, "UnmanagedNetwork")]
         action = (
-            f"Set it to {current}. Pods of two networks cannot reach each other. To replace the network, remove it by "
-            f"hand first. Then delete the ConfigMap {constants.NETWORK_RECORD_NAME} in "
-            f"{constants.NETWORK_RECORD_NAMESPACE}."
+            f"Set it to {current}. No run makes this change. To replace the network, remove it by hand first. Then "
+            f"delete the ConfigMap {constants.NETWORK_RECORD_NAME} in {constants.NETWORK_RECORD_NAMESPACE}."
         )
+        if network_moves.is_possible(current, network):
+            action = f"Run change_network.yml, which moves the cluster to {network}. Or set it to {current}."
         return [Problem(CLUSTER, "cluster_network", network, expected, action, "FixedSetting")], []
     old = sorted(set(found.get("objects") or ()) - set(objects))
     if not old:
@@ -349,7 +351,7 @@ def check_configurations(host: str, network: str, found: Iterable[str]) -> tuple
     """
     bridge = constants.BRIDGE_CONFIGURATION
     others = sorted(set(found) - ({bridge} if network == BRIDGE else set()))
-    if not others:
+    if not others or node_side.chosen(others):  # during a change of the pod network, a node has those of both
         return [], []
     action = "Remove the files of other networks: the container runtime uses the first file by name."
     if network == NONE:

@@ -33,7 +33,14 @@ def settled(wanted: Wanted, seen: Mapping[str, Observation | None], *, recovers:
     if not recovers and is_new(seen) and supports_encryption(wanted) and not names_own_encryption(wanted):
         present.setdefault(ENCRYPTION, DEFAULT_PROVIDER)
     renewal = _renewal(wanted, hosts, recovers=recovers)
+    wanted = with_cilium_values(wanted, next(filter(None, (host.network.get("kept_values") for host in hosts)), {}))
     return replace(wanted, profile=wanted.profile.keeping(present), certificate_renewal=renewal)
+
+
+def with_cilium_values(wanted: Wanted, kept_values: Mapping[str, Any]) -> Wanted:
+    """Return the wanted cluster with the port that Cilium has got beside Flannel."""
+    port = kept_values.get("tunnelPort")
+    return replace(wanted, needs=replace(wanted.needs, cilium_port=port)) if port else wanted
 
 
 def is_new(seen: Mapping[str, Observation | None]) -> bool:

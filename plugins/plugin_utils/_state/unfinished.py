@@ -17,6 +17,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint, replacement
 from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import endpoint_use
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import agents
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks.change import CODE as NETWORK_CHANGE_CODE
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks.change import NetworkChange
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import self_hosted
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
@@ -27,7 +29,7 @@ from .split_brain import Observations
 
 RESTORE, SELF_HOSTED, CA_ROTATION, TAKEOVER = "restore", "self_hosted", "ca_rotation", "takeover"
 UPGRADE, ENDPOINT, KEY_ROTATION, DRAIN = "upgrade", "endpoint", "key_rotation", "drain"
-HOOK, NETWORK, REPLACEMENT = "hook", "network", "replacement"
+HOOK, NETWORK, REPLACEMENT, NETWORK_CHANGE = "hook", "network", "replacement", "network_change"
 _KUBESPRAY_ETCD = "/etc/ssl/etcd/"
 
 
@@ -60,7 +62,8 @@ def unfinished(observations: Observations, endpoint: str = "") -> list[Unfinishe
         *_endpoint(observations, cluster, endpoint),
         *_key_rotation(observations),
         *_hooks(cluster),
-        *(_replacement(cluster) or _drain(observations, cluster)),  # a replacement has left that node cordoned
+        # The first two leave a node cordoned, and only their own playbooks finish it.
+        *(_replacement(cluster) or network_change(cluster) or _drain(observations, cluster)),
     ]
 
 
@@ -79,6 +82,19 @@ def network_upgrade(cluster: Observation) -> list[Unfinished]:
             )
         ]
     return []
+
+
+def network_change(cluster: Observation) -> list[Unfinished]:
+    """Report a cluster that has two pod networks."""
+    if "change" not in cluster.network:
+        return []
+    change = NetworkChange.of(cluster.network["change"])
+    found = f"an unfinished change from {change.former.title} to {change.next.title}"
+    action = "Run change_network.yml, with the network in the inventory that is to stay."
+    if not change.changes_mode:
+        action += " Until it has ended, NetworkPolicy objects do not apply."
+    problem = Problem(CLUSTER, "pod network", found, "only one network", action, NETWORK_CHANGE_CODE)
+    return [Unfinished(NETWORK_CHANGE, (problem,), "change_network")]
 
 
 def _restore(observations: Observations) -> Iterator[Unfinished]:
@@ -237,7 +253,7 @@ def open_hooks(cluster: Observation) -> dict[str, tuple[str, str]]:
     hooks = {}
     for name, node in sorted(cluster.nodes.items()):
         operation, _colon, hook = node.get("hook", "").partition(":")
-        if operation in ("upgrade", "reboot", "remove_node"):
+        if operation in ("upgrade", "reboot", "change_network", "remove_node"):
             hooks[name] = (operation, hook)
     return hooks
 

@@ -8,6 +8,7 @@ __cni_manifests:
   paused: "{{ __cni_plan.paused | default(false) }}"
   running_rules: "{{ __cni_plan.rules | default([]) }}"
   enforcer: "{{ __cni_plan.enforcer | default(false) }}"
+  instead_of_record: "{{ __cni_plan.instead_of_record | default([]) }}"
   calico_mode: "{{ cluster_calico_mode | default('', true) }}"
   bundle: "{{ cluster_bundle | default('', true) }}"
   node_address: "{{ cni_node_address | bool }}"

@@ -26,6 +26,7 @@ class Release:
     Attributes:
         defaults: values below all others. They are not in the digest, so they arrive with the next change.
             The values add to their lists.
+        overrides: values above all others, which follow from the state of the cluster. They are not in the digest.
         texts: with ``values_files``, the sources of ``values`` in their order. Helm merges them itself.
         folder: the base of a relative path in ``chart``.
         is_network: it is the pod network.
@@ -49,6 +50,7 @@ class Release:
     skip_crds: bool = False
     wait: bool = True
     defaults: Mapping[str, Any] = field(default_factory=dict)
+    overrides: Mapping[str, Any] = field(default_factory=dict)
     texts: tuple[str, ...] = field(default=(), repr=False)
     folder: str = ""
     is_network: bool = False
@@ -67,10 +69,11 @@ class Release:
         """The text that Helm reads as values."""
         merged = merge_hash(dict(self.defaults), dict(self.values), list_merge="append")
         if not self.texts:
-            return json.dumps(merged, ensure_ascii=False)
+            return json.dumps(merge_hash(merged, dict(self.overrides)), ensure_ascii=False)
         # Helm replaces lists, so those of the defaults follow again, with the user's items.
         lists = {name: merged[name] for name, value in self.defaults.items() if isinstance(value, list)}
-        texts = (json.dumps(self.defaults), *self.texts, *([json.dumps(lists)] if lists else []))
+        last = [json.dumps(values) for values in (lists, self.overrides) if values]
+        texts = (json.dumps(self.defaults), *self.texts, *last)
         return "\n---\n".join(text.removesuffix("\n") for text in texts)
 
     @property

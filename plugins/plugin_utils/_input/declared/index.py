@@ -101,6 +101,7 @@ PLAYBOOKS: dict[str, dict[str, Option]] = {
     "pools": playbooks.POOLS,
     "remove_node": playbooks.REMOVE_NODE,
     "replace": playbooks.REPLACE,
+    "change_network": playbooks.CHANGE_NETWORK,
     "reset": playbooks.RESET,
     "self_hosting": playbooks.SELF_HOSTING,
     "take_over_etcd": playbooks.TAKE_OVER_ETCD,

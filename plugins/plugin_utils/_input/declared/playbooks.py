@@ -189,6 +189,39 @@ REMOVE_NODE = {
     "remove_node_least_voters": Option("int", "How many voting etcd members must remain.", default=2),
 }
 
+CHANGE_NETWORK = {
+    "change_network_max_nodes": Option(
+        "str",
+        "After how many nodes the run ends, such as V(1) for a canary. A run that moves nodes with this limit keeps "
+        "the former network.",
+        default="",
+        form=value_formats.HOST_COUNT,
+        default_text="all",
+        version_added="2.0.0",
+    ),
+    "change_network_batch": Option(
+        "str",
+        "How many workers move at once, a number or a percentage such as V(20%).",
+        default="1",
+        form=value_formats.BATCH,
+        version_added="2.0.0",
+    ),
+    "change_network_confirm": Option(
+        "str",
+        "The cluster's ID. It accepts that policies do not apply during the change, or get lost. The plan says when "
+        "it is needed.",
+        default="",
+        version_added="2.0.0",
+    ),
+    "change_network_drain_timeout_seconds": Option(
+        "int",
+        "How long to wait until the pods have left a node, and until their workloads are available again.",
+        default=300,
+        form=value_formats.TIMEOUT,
+        version_added="2.0.0",
+    ),
+}
+
 REPLACE = {
     "replace_hosts": Option(
         "raw",

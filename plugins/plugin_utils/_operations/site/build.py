@@ -625,7 +625,7 @@ def _extend(plan: Plan, wanted: Wanted, nodes: Mapping[str, Observation], source
         source: the observation of ``plan.api_host``, here and in the functions below.
     """
     if wanted.network:
-        plan.applies_network = not source.network.get("applied")
+        plan.applies_network = not source.network.get("applied") and "change" not in source.network
     if has_other_topology(wanted, source):
         return  # etcd_hosts.check_record refuses. The steps would be those of control planes without their members.
     for host in sorted(wanted.scope & nodes.keys()):

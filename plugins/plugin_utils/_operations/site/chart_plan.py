@@ -35,7 +35,8 @@ def add_steps(
     """Add the steps for these releases, and return whether some of them have to wait for another run."""
     digests = _read_digests(content, releases, wanted)
     readable = [release for release in releases if release.key in digests or release.state == ABSENT]
-    if unfinished.network_upgrade(cluster):  # only upgrade.yml goes on with a release that may have failed
+    # Only the playbook that has begun with a release of the pod network goes on with it.
+    if unfinished.network_upgrade(cluster) or unfinished.network_change(cluster):
         readable = [release for release in readable if not release.is_network]
     installed = chart_steps.installed(cluster)
     steps = list(chart_steps.decide(readable, digests, installed, preset_conflicts.missing(readable, cluster)))
@@ -52,8 +53,10 @@ def add_steps(
     content.add((finding for step in steps for finding in dns_cache.conflicts(step, wanted, cluster)), wanted)
 
     steps = [preset_conflicts.beside_others(step, cluster, rendered) for step in steps]
+    kept_values = cluster.network.get("kept_values")
     content.charts = [
-        {**step.as_dict(), "reason": step.reason, "is_new_cluster": not cluster.api_answers} for step in steps
+        {**step.as_dict(kept_values), "reason": step.reason, "is_new_cluster": not cluster.api_answers}
+        for step in steps
     ]
     return False
 

@@ -36,7 +36,7 @@ from ..._input.wanted import Wanted
 from ..._state import conflicts, etcd_views, node_registration, split_brain
 from ..._state.findings import FAIL, WARN, Finding
 from ..._state.observation import Observation
-from ..._state.unfinished import cordoned, left_cordoned
+from ..._state.unfinished import cordoned, left_cordoned, network_change
 from ..._subjects import pools
 from ..._subjects.bundle import downloads
 from ..._subjects.control_plane import certificates, etcd_hosts, etcd_versions, settings
@@ -170,6 +170,9 @@ def _recorded_subnets(run: Run) -> ErrorsAndWarnings:
 def _recorded_network(run: Run) -> ErrorsAndWarnings:
     if not run.wanted.network:
         return [], []
+    for work in network_change(run.source):
+        # A repair leaves both networks as they are.
+        return ([], [*work.problems]) if run.wanted.details.recovers else ([*work.problems], [])
     adopts = any(chart.is_network for chart in run.wanted.charts)
     objects = run.source.network.get("objects", ()) if adopts else run.wanted.network_objects
     errors, warnings = pod_network.check_record(run.wanted.network, objects, run.source.network)

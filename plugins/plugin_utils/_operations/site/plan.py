@@ -16,9 +16,11 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import ENCRYPTION_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks.change import FORMER
 
 from ..._frame.approval import Change
 from ..._frame.plan import UNCHANGED, Plan
+from ..._input import pod_network
 from ..._input.wanted import Wanted
 from ..._state import in_force
 from ..._state.observation import Observation
@@ -190,6 +192,9 @@ def _network(request: Request, wanted: Wanted) -> dict[str, Any]:
         network["enforcer"] = True
     if request.network.get("paused"):  # only upgrade.yml goes on with a release that may have failed
         network["paused"] = True
+    change = request.network.get("change", {})
+    if change and change["former"]["name"] == pod_network.BRIDGE and change["leaving"] != FORMER:
+        network["keeps_bridge"] = True
     return network
 
 

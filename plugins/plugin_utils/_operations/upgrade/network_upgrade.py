@@ -178,7 +178,7 @@ def _cilium(
     refuse(chart_steps.network_conflicts(release, objects, wanted, inventory.cluster["cluster_cni_bin_dir"]))
     daemon_set = _agent_daemon_set(objects, descriptions.CILIUM)
     action = f"replace the pods of Cilium with those of {version}, one node at a time"
-    chart = {**step.as_dict(), "is_new_cluster": False}
+    chart = {**step.as_dict(cluster.network.get("kept_values")), "is_new_cluster": False}
     envoy = [one for one in objects if (one["kind"], one["metadata"].get("name")) == ("DaemonSet", rollout.ENVOY)]
     images = _images([daemon_set, *envoy])
     return NetworkStep(

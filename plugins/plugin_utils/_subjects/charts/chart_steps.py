@@ -10,6 +10,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ansible.utils.vars import merge_hash
+
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import https_json
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._helm.releases import DEPLOYED, UNINSTALLED, Revision
@@ -34,11 +36,13 @@ class Step:
     reason: str
     digest: str = ""
 
-    def as_dict(self) -> dict[str, Any]:
-        """Return the step without the release's values, which can be secret."""
+    def as_dict(self, kept_values: Mapping[str, Any] | None = None) -> dict[str, Any]:
+        """Return the step without the release's values, which can be secret. See ``_overrides`` for the argument."""
         fields = {name: getattr(self.release, name) for name in ("name", "namespace", "version", "is_network")}
         if self.release.defaults:
             fields["defaults"] = self.release.defaults
+        if above := _overrides(self.release, kept_values or {}):
+            fields["overrides"] = above
         if self.release.early:
             fields["early"] = True
         return {**fields, "action": self.action, "digest": self.digest}
@@ -60,6 +64,17 @@ def kept(wanted: Iterable[Release], revisions: Mapping[str, Revision]) -> list[R
         else:
             releases.append(release)
     return releases
+
+
+def _overrides(release: Release, kept_values: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the values that Cilium keeps from its start beside another network, where the user has chosen none.
+
+    The preset's own mode of IPAM would give each node the addresses of the former network, under running pods.
+    """
+    if not release.is_network or not kept_values:
+        return {}
+    chosen = {name: release.values[name] for name in kept_values if name in release.values}
+    return dict(merge_hash(merge_hash(dict(kept_values), chosen), {"ipam": {"mode": kept_values["ipam"]["mode"]}}))
 
 
 def decide(

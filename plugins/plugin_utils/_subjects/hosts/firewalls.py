@@ -46,6 +46,7 @@ class Duties(NamedTuple):
         vrrp: it shares a virtual IP with another load balancer.
         metallb: it has a speaker of MetalLB, which announces every address if it sees no other one.
         calico_mode: the value of ``cluster_calico_mode``, or empty.
+        cilium_port: see ``Needs``.
         metrics: other hosts read the metrics of its components.
     """
 
@@ -59,6 +60,7 @@ class Duties(NamedTuple):
     metallb: bool = False
     calico_mode: str = ""
     metrics: bool = False
+    cilium_port: int = 0
 
 
 def needed(duties: Duties) -> dict[str, int]:
@@ -98,6 +100,8 @@ def _of_network(duties: Duties) -> dict[str, int]:
         # Calico accepts VXLAN itself, which is enough unless the firewall has a table of its own.
         levels = {descriptions.BGP_PORT: ESSENTIAL, descriptions.IP_IN_IP: UNCHECKED}
         return {port: levels.get(port, USEFUL) for port in descriptions.CALICO_PORTS[duties.calico_mode]}
+    if duties.network == pod_network.CILIUM and duties.cilium_port:
+        return dict.fromkeys(descriptions.cilium_ports(duties.cilium_port), UNCHECKED)
     network = descriptions.BY_NAME.get(duties.network)
     # The settings of Calico and Cilium can replace their default ports.
     return dict.fromkeys(network.ports if network else (), ESSENTIAL if duties.network in _KNOWN else UNCHECKED)
@@ -118,6 +122,11 @@ def checked(duties: Duties, *, is_new: bool = True) -> list[str]:
     if duties.calico_mode:
         unknown = [descriptions.IP_IN_IP, _CALICO_RULES] if descriptions.IP_IN_IP in levels else [_CALICO_RULES]
     return [*(one for one, level in levels.items() if level != UNCHECKED), *unknown]
+
+
+def of_next_network(ports: Collection[str], *, is_calico: bool) -> list[str]:
+    """What the check expects of a node before it gets a second pod network with these ports."""
+    return [*ports, *([_CALICO_RULES] if is_calico else [])]
 
 
 def is_certain(machine: Mapping[str, Any], address: str) -> bool:

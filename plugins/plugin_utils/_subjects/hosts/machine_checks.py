@@ -414,6 +414,7 @@ def duties(candidate: Candidate, needs: Needs) -> firewalls.Duties:
         node_ports=needs.node_ports,
         metallb=needs.metallb,
         calico_mode=needs.calico_mode,
+        cilium_port=needs.cilium_port,
     )
 
 

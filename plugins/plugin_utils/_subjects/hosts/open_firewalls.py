@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
@@ -27,16 +27,29 @@ def decide(wanted: Wanted, observations: Observations) -> dict[str, Request]:
     requests = {}
     for host in sorted(wanted.details.open_firewalls):
         observation = observations.get(host)
-        if not observation or not _active_firewalls(observation):
+        if not observation or not is_managed(wanted, host, observation):
             continue
-        request = _request(wanted, observations, host, observation)
+        request = request_of(wanted, observations, host, observation)
         if asdict(request) != observation.machine.get("opened"):
             requests[host] = request
     return requests
 
 
-def _active_firewalls(observation: Observation) -> list[str]:
-    return [name for name in FIREWALLS if name in observation.machine.get("services", ())]
+def is_managed(wanted: Wanted, host: str, observation: Observation) -> bool:
+    """Return whether the host has an active firewall that runs open."""
+    is_active = any(name in observation.machine.get("services", ()) for name in FIREWALLS)
+    return is_active and host in wanted.details.open_firewalls
+
+
+def with_ports(request: Request, ports: Collection[str], *, has_bridge: bool) -> Request:
+    """Return the request for a node that also carries pod networks with these ports."""
+    protocols = [number for name, number in firewalls.PROTOCOLS.items() if name in ports]
+    return replace(
+        request,
+        ports=list(dict.fromkeys([*request.ports, *(port for port in ports if "/" in port)])),
+        protocols=list(dict.fromkeys([*request.protocols, *protocols])),
+        pod_interface=POD_INTERFACE if has_bridge else request.pod_interface,
+    )
 
 
 def balancer_port(wanted: Wanted, host: str) -> int:
@@ -86,7 +99,7 @@ def _balancer_needs(wanted: Wanted, observations: Observations, host: str) -> di
     return firewalls.needed(firewalls.Duties(balancer_port=port, vrrp=bool(peers)))
 
 
-def _request(wanted: Wanted, observations: Observations, host: str, observation: Observation) -> Request:
+def request_of(wanted: Wanted, observations: Observations, host: str, observation: Observation) -> Request:
     node_needs, balancer_needs = _node_needs(wanted, host, observation), _balancer_needs(wanted, observations, host)
     interfaces = (observation.machine.get("interface"), observation.virtual_ip.get("interface"))
     return Request(

@@ -13,8 +13,8 @@ from ..kinds import Variable
 NETWORKS = {
     "cluster_network": Variable(
         str,
-        "The pod network (*fixed*): `bridge`, `calico`, `cilium`, `flannel`, `manifest` (your own manifests) or "
-        "`none`.",
+        "The pod network: `bridge`, `calico`, `cilium`, `flannel`, `manifest` (your own manifests) or `none`. Only "
+        "[`change_network.yml`](operations/change_network.md) changes it in a running cluster.",
         default="bridge",
         choices=tuple(pod_network.NETWORKS),
         shared=True,
@@ -28,7 +28,8 @@ NETWORKS = {
     ),
     "cluster_calico_mode": Variable(
         str,
-        "How [Calico](../roles/cni/README.md#calico) sends packets between nodes (*fixed*): `vxlan`, `ipip` or `bgp`.",
+        "How [Calico](../roles/cni/README.md#calico) sends packets between nodes: `vxlan`, `ipip` or `bgp`. A running "
+        "cluster can only [change to `vxlan`](operations/change_network.md).",
         choices=calico.MODES,
         default_text="that of the manifest",
         shared=True,

@@ -77,6 +77,10 @@ CODES = {
         "Add the missing address. Or correct `IP_AUTODETECTION_METHOD` of Calico or `--iface` of Flannel. Then "
         "delete the network's pod on this node.",
     ),
+    "NetworkChange": Code(
+        "A [change of the pod network](operations/change_network.md) is unfinished, or cannot begin.",
+        "Finish it with `change_network.yml`, or do what the message says.",
+    ),
     "NetworkPluginFile": Code(
         "A file that Calico's CNI plugin needs is missing, or the API refuses the token in `calico-kubeconfig`. No "
         "pod starts or ends on this node.",

@@ -23,13 +23,14 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import publ
 from ansible_collections.kubeadm.ha.plugins.module_utils._rebuild import steps
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, files, keys
 
-from ...._input import pod_network, profile_parts, subnets
+from ...._input import profile_parts, subnets
 from ...._input.wanted import Wanted
 from ...._state import in_force
 from ...._state.observation import Observation
 from ...._state.split_brain import Observations
 from ...._subjects.control_plane import settings
 from ...site.effective import Effective
+from . import networks
 from .source import Source, parse_configuration
 
 # Without them, objects cannot be read, or tokens are refused.
@@ -104,7 +105,8 @@ class Configuration:
             # Only encryption.yml decrypts a cluster, so the keys stay in use.
             profile = replace(profile, on={profile_parts.ENCRYPTION: "none", **profile.on})
         details = replace(details, applied={**details.applied, "cluster_configuration": cluster})
-        return replace(self.inventory, details=details, profile=profile)
+        wanted = in_force.with_cilium_values(self.inventory, self.source.cilium_values)
+        return replace(wanted, details=details, profile=profile)
 
     @cached_property
     def _effective(self) -> Effective:
@@ -228,12 +230,12 @@ class Configuration:
             yield Problem(
                 CLUSTER, source.title, "no objects of Kubernetes", "a cluster", "Use another snapshot.", "EtcdDataLost"
             )
-        networks = {constants.POD_SUBNET: wanted.pods, constants.SERVICE_SUBNET: wanted.services}
-        changed = subnets.check_fixed(networks, cluster_facts.cluster_subnets(source.cluster))
+        wanted_subnets = {constants.POD_SUBNET: wanted.pods, constants.SERVICE_SUBNET: wanted.services}
+        changed = subnets.check_fixed(wanted_subnets, cluster_facts.cluster_subnets(source.cluster))
         changed += settings.fixed(
             wanted.details.dns_domain, {"cluster": source.cluster} if source.configuration else {}
         )
-        changed += pod_network.check_record(wanted.network, (), {"network": source.network})[0]
+        changed += networks.refusals(wanted, source)
         yield from (
             replace(problem, expected=problem.expected.replace("the running cluster", source.title))
             for problem in changed

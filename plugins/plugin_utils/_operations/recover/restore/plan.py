@@ -30,7 +30,7 @@ from ...._state.split_brain import Observations
 from ...._subjects.control_plane import settings
 from ...site import build, site
 from ...site.steps import without_preparation
-from . import identity
+from . import identity, networks
 from .configuration import Configuration
 from .source import Source
 
@@ -208,6 +208,8 @@ def _why_pods_are_removed(restore: Restore, observation: Observation, saved_node
         return f"{restore.source.title} has no such node"
     if observation.ca and restore.keys.ca not in (observation.ca, *observation.kubelet.get("other_cas", ())):
         return "they trust another CA"
+    if networks.are_different(restore.source, observation):
+        return f"{restore.source.title} has another pod network"
     saved_subnets = [ipaddress.ip_network(subnet) for subnet in saved_node.get("subnets", ())]
     if not saved_subnets:
         return ""
@@ -340,6 +342,9 @@ def _plan_build(restore: Restore, request: Request) -> None:
 def _predict_cleared_hosts(restore: Restore) -> dict[str, Observation]:
     """Return the state of all hosts when they are cleared, and the first control plane has the snapshot's files."""
     hosts = {host: split_brain.cleared(observation) for host, observation in restore.observations.items()}
+    for host, observation in restore.nodes.items():
+        if networks.are_different(restore.source, observation):
+            hosts[host] = replace(hosts[host], machine={**observation.machine, "cni": []})
     first = hosts[restore.first]
     file_kinds = dict.fromkeys(restore.keys.receives[restore.first], "file") | first.security.kinds
     if restore.source.host:  # such a source has no files, and the inventory may not name this one

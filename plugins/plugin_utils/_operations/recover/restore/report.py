@@ -18,7 +18,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_pol
 from ...._input.wanted import Wanted
 from ...._state.observation import Observation
 from ...._subjects import pools
-from . import plan, steps
+from . import networks, plan, steps
 from .plan import Restore
 
 DECRYPTED = f"{constants.SNAPSHOTS}/recover.db"
@@ -105,6 +105,7 @@ def result(restore: Restore, now: float, variables: Mapping[str, Any]) -> dict[s
     hosts = {
         host: of_host(wanted, host, restore.observations[host])
         | {"loses_pods": host in restore.losing_pods, "keeps": restore.keys.keeps.get(host, [])}
+        | networks.removal(wanted, source, restore.observations[host])
         for host in (*restore.cleared, *restore.staying)
     }
     driver = variables.get("cluster_cgroup_driver") or "systemd"

@@ -35,6 +35,9 @@ class Source:
         kube_proxy_image: None without its DaemonSet.
         has_enforcer: it has the DaemonSet of kube-router that enforces NetworkPolicy objects.
         network: the recorded pod network.
+        calico_mode: the value of ``cluster_calico_mode`` with which it was applied.
+        network_change: the record of an unfinished change of the pod network.
+        cilium_values: those that Cilium has kept from such a change.
         nodes: by name, see ``objects.node``.
         used_keys: the labels of the keys of its Secrets.
         webhooks: admission webhooks without which no pod may be created.
@@ -64,6 +67,9 @@ class Source:
     has_dns: bool = True
     has_enforcer: bool = False
     network: str = ""
+    calico_mode: str = ""
+    network_change: Mapping[str, Any] = field(default_factory=dict)
+    cilium_values: Mapping[str, Any] = field(default_factory=dict)
     nodes: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     used_keys: Sequence[str] = ()
     webhooks: Sequence[str] = ()

@@ -1,0 +1,54 @@
+# Copyright: the kubeadm.ha developers
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Suspend the policies of a cluster while its pods are in two networks.
+
+Neither network knows the pods of the other one, so a policy would also drop the packets that it allows.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from .._common.https_json import Document
+from .._kubernetes import network_policies, pods
+from .._kubernetes.client import KubeApi
+from . import calico_pools, descriptions
+from .change import LABEL, temporary
+
+CALICO_POLICIES = f"/apis/{calico_pools.API}/globalnetworkpolicies"
+_NAME = "kubeadm-ha-network-change"
+_OF_USERS = f"labelSelector=!{LABEL}"
+
+
+def policies(api: KubeApi) -> list[str]:
+    """Return the namespace and the name of each NetworkPolicy object of the cluster's users."""
+    return sorted(map(pods.title, api.each(f"{network_policies.POLICIES}?{_OF_USERS}")))
+
+
+def own_objects(api: KubeApi, network: descriptions.Network) -> list[str]:
+    """Return the users' objects of those kinds that only this network implements."""
+    return sorted(
+        f"{kind} {'/'.join(filter(None, (metadata.get('namespace'), metadata['name'])))}"
+        for kind, path in network.own_kinds
+        for metadata in (entry["metadata"] for entry in api.each(f"/apis/{path}?{_OF_USERS}"))
+    )
+
+
+def allowing_all(names: Iterable[str], *, in_calico: bool) -> Iterator[Document]:
+    """Yield the policies that suspend those with these names. Policies add up, in each implementation.
+
+    Args:
+        names: see ``policies``.
+        in_calico: also suspend Calico's own kinds. It evaluates the one with the lowest order first.
+    """
+    directions = ["Ingress", "Egress"]
+    for namespace in sorted({name.partition("/")[0] for name in names}):
+        spec = {"podSelector": {}, "policyTypes": directions, "ingress": [{}], "egress": [{}]}
+        yield temporary("networking.k8s.io/v1", "NetworkPolicy", _NAME, spec, namespace)
+    if in_calico:
+        allow = [{"action": "Allow"}]
+        of_pods = {"order": 0, "selector": "has(projectcalico.org/namespace)", "types": directions}
+        yield temporary(
+            calico_pools.API, "GlobalNetworkPolicy", f"default.{_NAME}", {**of_pods, "ingress": allow, "egress": allow}
+        )
