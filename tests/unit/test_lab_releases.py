@@ -146,9 +146,9 @@ def test_cached_programs_are_used_without_a_folder(tmp_path: Path, choose: Calla
     assert choose(None, "1.35.6")[0].version == "1.35.6"
 
 
-def test_default_download_is_the_newest_proven_version() -> None:
-    proven = max(minor for minor, status in versions.MINORS.items() if status == versions.PROVEN)
-    assert f"1.{proven}" == upstream.NEWEST_PROVEN
+def test_default_download_is_the_newest_tested_version() -> None:
+    tested = max(minor for minor, status in versions.MINORS.items() if status != versions.ACCEPTED)
+    assert f"1.{tested}" == upstream.NEWEST_TESTED
 
 
 def test_debian_has_one_version_and_others_are_refused_with_the_way_out(choose: Callable[..., list]) -> None:

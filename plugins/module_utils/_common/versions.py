@@ -9,9 +9,15 @@ import re
 from typing import NamedTuple
 
 PROVEN = "proven"
+OTHER_PROGRAMS = "accepted, not tested with upstream's programs"
 ACCEPTED = "accepted, not tested"
-# The supported minors. The collection has the rules of all of them, and tests build clusters with the proven ones.
-MINORS = {**dict.fromkeys(range(20, 39), ACCEPTED), **dict.fromkeys((20, *range(30, 37)), PROVEN)}
+# The supported minors. The collection has the rules of all of them. Tests build clusters of the proven ones with
+# programs from upstream's source. 1.35 and 1.36 have run only as built from the source of OpenShift's MicroShift.
+MINORS = {
+    **dict.fromkeys(range(20, 39), ACCEPTED),
+    **dict.fromkeys((20, *range(30, 35)), PROVEN),
+    **dict.fromkeys((35, 36), OTHER_PROGRAMS),
+}
 OLDEST_MINOR, NEWEST_MINOR = min(MINORS), max(MINORS)
 
 _VERSION = re.compile(r"^v?1\.(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)$")

@@ -18,7 +18,7 @@ from . import progress
 from .artifacts.kubernetes import PROGRAMS, list_images
 from .errors import LabError
 
-NEWEST_PROVEN = "1.36"
+NEWEST_TESTED = "1.36"
 """The minor version that the lab downloads by default."""
 
 ETCD_BEFORE_UPGRADE = "v3.5.26"
@@ -41,7 +41,7 @@ class Servers:
 
 def newest(wanted: str | None = None, servers: Servers | None = None) -> str | None:
     """Return the wanted version, or the newest release of a minor version. None if the server does not answer."""
-    wanted = wanted or NEWEST_PROVEN
+    wanted = wanted or NEWEST_TESTED
     exact = wanted.count(".") > 1
     name = f"v{wanted}/bin/linux/amd64/kubeadm.sha256" if exact else f"stable-{wanted}.txt"
     try:

@@ -62,15 +62,24 @@ def test_documentation_lists_the_proven_versions(page: str) -> None:
     assert expected in " ".join((ROOT / page).read_text(encoding="utf-8").split())
 
 
-def test_matrix_of_tests_has_a_build_with_each_proven_version_and_no_other() -> None:
+@pytest.mark.parametrize(("status", "is_microshift"), [(versions.PROVEN, False), (versions.OTHER_PROGRAMS, True)])
+def test_matrix_of_tests_has_a_build_with_each_tested_version_and_no_other(status: str, is_microshift: bool) -> None:
     lines = (ROOT / "docs/tested.md").read_text(encoding="utf-8").splitlines()
     builds = [line for line in lines if re.search(r"\| Builds .*\| (in CI|on demand) \|", line)]
-    built = {int(number) for line in builds for number in re.findall(r"1\.(\d+)", line)}
-    assert built == {number for number, status in versions.MINORS.items() if status == versions.PROVEN}
+    of_source = [line for line in builds if ("MicroShift" in line) == is_microshift]
+    built = {int(number) for line in of_source for number in re.findall(r"1\.(\d+)", line)}
+    assert built == {number for number, found in versions.MINORS.items() if found == status}
 
 
 @pytest.mark.parametrize(
-    ("version", "words"), [(Version(20, 2), "1.20.2 (proven)"), (Version(37, 4), "1.37.4 (accepted, not tested)")]
+    ("version", "words"),
+    [
+        (Version(20, 2), "1.20.2 (proven)"),
+        (Version(34, 3), "1.34.3 (proven)"),
+        (Version(35, 6), "1.35.6 (accepted, not tested with upstream's programs)"),
+        (Version(36, 6), "1.36.6 (accepted, not tested with upstream's programs)"),
+        (Version(37, 4), "1.37.4 (accepted, not tested)"),
+    ],
 )
 def test_description_says_whether_a_version_is_tested(version: Version, words: str) -> None:
     assert versions.described(version) == words
