@@ -15,6 +15,7 @@ from typing import Any
 import inventory_schema
 import yaml
 
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import records
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import kubespray_names, local_proxy, variables
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.declared import index, playbooks
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.declared.kinds import Option, Role, Variable
@@ -32,6 +33,7 @@ def files() -> Iterator[tuple[str, str]]:
     yield with_parts("docs/messages.md", {"codes": code_table()})
     yield with_parts("docs/variables.md", variable_tables())
     yield with_parts("docs/reference/kubespray.md", {"variables": kubespray_table()})
+    yield with_parts("docs/operations/runs.md", {"playbooks": playbook_table()})
     for name, role in index.ROLES.items():
         if not (ROOT / "roles" / name).is_dir():
             raise SystemExit(f"There is no folder roles/{name}. Remove the role from {DECLARED}/index.py.")
@@ -75,6 +77,18 @@ def kubespray_table() -> str:
         for theirs, ours, note in kubespray_names.TRANSLATIONS
     ]
     return table(("kubespray", "kubeadm.ha"), rows)
+
+
+def playbook_table() -> str:
+    rows = []
+    for name, one in records.OPERATIONS.items():
+        if not one.groups or one.changes == records.NEVER:  # the lease is on the hosts of a cluster
+            lease = "never"
+        else:
+            lease = "always" if one.changes == records.ALWAYS else f"with `{'` or `'.join(one.changes)}`"
+        dead = "refused" if one.refuses_dead else "not contacted"
+        rows.append((f"`{name}.yml`", lease, one.limit, dead, "yes" if one.result else "no"))
+    return table(("Playbook", "Takes the lease", "`--limit`", "Hosts in `cluster_dead`", "Has a digest"), rows)
 
 
 def variable_tables() -> dict[str, str]:

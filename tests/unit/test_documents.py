@@ -30,7 +30,7 @@ DATE = re.compile(
 SECTION_TESTED = re.compile(r"^#{2,} +(?:What (?:is|was) )?tested *$", re.MULTILINE | re.IGNORECASE)
 
 by_document = pytest.mark.parametrize("path", DOCUMENTS, ids=lambda path: str(path.relative_to(ROOT)))
-by_record_of_tests = pytest.mark.parametrize("page", ["docs/tested.md", "docs/reference/test_coverage.md"])
+by_record_of_tests = pytest.mark.parametrize("page", ["docs/tested.md", "tests/COVERAGE.md"])
 
 
 @pytest.mark.parametrize(
@@ -57,7 +57,7 @@ def test_document_has_no_date_of_a_run(path: Path) -> None:
 
 @by_document
 def test_document_has_no_section_tested(path: Path) -> None:
-    """docs/tested.md and its reference page are the only record of tests. Other pages link to them."""
+    """docs/tested.md and tests/COVERAGE.md are the only record of tests. Other pages link to them."""
     assert SECTION_TESTED.findall(path.read_text(encoding="utf-8")) == []
 
 

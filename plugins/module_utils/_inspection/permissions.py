@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from .._common.problems import CLUSTER, Problem
 from .._kubernetes.client import KubeApi
 
-SEE = "See docs/operations/health.md."
+SEE = "See docs/runbooks.md."
 _ACCOUNT = "system:serviceaccount:kube-system:"
 _REQUESTS = {"verb": "create", "group": "certificates.k8s.io", "resource": "certificatesigningrequests"}
 _JOINING = "system:bootstrappers:kubeadm:default-node-token"

@@ -161,7 +161,7 @@ def mounted_config_maps(state: State) -> Iterator[Finding]:
     for name in state.cluster.missing_config_maps:
         addon = name.removeprefix("kube-system/")
         command = f", or run `kubeadm init phase addon {addon} --config FILE`" if addon in _ADDONS else ""
-        action = f"Its pods cannot start again. Restore a copy{command}. See docs/operations/health.md."
+        action = f"Its pods cannot start again. Restore a copy{command}. See docs/runbooks.md."
         yield Finding(FAIL, Problem(CLUSTER, f"ConfigMap {name}", "none", "one", action, "MissingConfigMap"))
 
 

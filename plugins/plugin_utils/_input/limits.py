@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Limits for the size and the nesting of users' data. docs/variables.md states them."""
+"""Limits for the size and the nesting of users' data. docs/reference/inventory.md states them."""
 
 from __future__ import annotations
 

@@ -38,7 +38,7 @@ from ..._subjects.control_plane import etcd_hosts
 from ..site import build, site
 from . import repairs
 
-# Kinds of problems; see docs/reference/recover.md.
+# Kinds of problems; see docs/operations/recover.md.
 DEAD = "dead"
 REINSTALLED = "reinstalled"
 INTERRUPTED_JOIN = "interrupted join"

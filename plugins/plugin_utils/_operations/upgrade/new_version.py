@@ -127,6 +127,6 @@ def replaced_coredns(cluster: Observation, path: Sequence[Version]) -> list[Prob
     expected = f"that of kubeadm, because kubeadm {path[0]} cannot skip it"
     action = (
         "The upgrade would replace it. Save `kubectl -n kube-system get deployment,configmap coredns -o yaml`, "
-        "so that you can apply your settings again afterwards. See docs/reference/kubespray.md."
+        "so that you can apply your settings again afterwards. See docs/kubespray.md."
     )
     return [Problem(CLUSTER, "CoreDNS", "that of kubespray", expected, action, "KubesprayCoreDNS")]

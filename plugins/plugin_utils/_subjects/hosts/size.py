@@ -13,7 +13,7 @@ from ..._state.findings import FAIL, Finding
 from . import machine_checks
 
 MOST_HOSTS = 1000
-"""The most that ``make bench`` measures. docs/variables.md states it."""
+"""The most that ``make bench`` measures. docs/reference/inventory.md states it."""
 
 
 def check(inventory: Inventory) -> list[Problem]:

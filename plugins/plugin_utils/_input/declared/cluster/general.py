@@ -37,8 +37,8 @@ CLUSTER = {
     ),
     "cluster_result_file": Variable(
         str,
-        "A file on the controller for [the result as JSON](reference/runs.md#the-result-as-data). The run also writes "
-        "it as Markdown, with the ending `.md`.",
+        "A file on the controller for [the result as JSON](reference/results.md#the-result-as-data). The run also "
+        "writes it as Markdown, with the ending `.md`.",
         form=_JSON_FILE,
         shared=True,
     ),

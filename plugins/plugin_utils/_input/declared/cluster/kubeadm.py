@@ -57,7 +57,7 @@ KUBEADM = {
         dict,
         "kubeadm's patches, by file name. Can differ by host or group. A run [applies "
         "changes](operations/settings.md#flags-of-the-kubelet-and-patches). An upgrade takes only those that [keep a "
-        "change by hand](reference/upgrade.md#changes-by-hand).",
+        "change by hand](operations/upgrade.md#changes-by-hand).",
     ),
     "cluster_certificate_distribution": Variable(
         str,
@@ -70,6 +70,6 @@ KUBEADM = {
         list, "Phases to skip, as `kubeadm init --help` lists them.", form=_NAMES, groups=("control_plane",)
     ),
     "cluster_kubeadm_ignore_preflight_errors": Variable(
-        list, "Preflight errors to ignore, of kubeadm and of [this collection](#host-requirements).", form=_NAMES
+        list, "Preflight errors to ignore, of kubeadm and of [this collection](messages.md).", form=_NAMES
     ),
 }

@@ -29,8 +29,8 @@ RUNTIME = {
     ),
     "cluster_container_runtime_version": Variable(
         str,
-        "The [release](#the-version-of-the-runtime) of containerd or CRI-O, without a `v`, or `distribution` for the "
-        "package. Can differ by host or group.",
+        "The [release](operations/upgrade_runtime.md#the-default-version) of containerd or CRI-O, without a `v`, "
+        "or `distribution` for the package. Can differ by host or group.",
         form=_RUNTIME_RELEASE,
     ),
     "cluster_cri_socket": Variable(

@@ -62,11 +62,11 @@ SECURITY = {
         groups=("control_plane", "workers"),
     ),
     "cluster_oidc": Variable(
-        dict, "The issuer for [logins with OpenID Connect](security.md#openid-connect).", shared=True
+        dict, "The issuer for [logins with OpenID Connect](operations/access.md#openid-connect).", shared=True
     ),
     "cluster_control_plane_files": Variable(
         list,
-        "[Files](reference/security.md#files-for-the-control-plane) that all control planes get and mount.",
+        "[Files](security.md#files-for-the-control-plane) that all control planes get and mount.",
         secret=True,
         groups=("control_plane",),
     ),

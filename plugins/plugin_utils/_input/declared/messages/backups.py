@@ -62,7 +62,7 @@ CODES = {
     "RestoreImage": Code(
         "The image of etcd has no `etcdutl`, and the host or the bundle lacks the image that has it. Or a rehearsal "
         "cannot mount that image.",
-        "See [Images of etcd without etcdutl](reference/restore.md#images-of-etcd-without-etcdutl).",
+        "See [Images of etcd without etcdutl](operations/restore.md#limits).",
     ),
     "SnapshotAge": Code(
         "The folder of the snapshots has none of the last 7 days.", "Run `snapshot.yml` on a schedule."

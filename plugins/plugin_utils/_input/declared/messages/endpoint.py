@@ -60,7 +60,8 @@ CODES = {
     ),
     "VirtualIPOwner": Code(
         "Several hosts have the virtual IP address, or none.",
-        "See keepalived's journal, and allow VRRP (IP protocol 112) between the load balancers.",
+        "See keepalived's journal, and allow VRRP (IP protocol 112) between the load balancers. Change the "
+        "password of the virtual IP on both hosts in one run.",
     ),
     "VirtualIPSubnet": Code(
         "A host has no address in the subnet of the virtual IP address.",

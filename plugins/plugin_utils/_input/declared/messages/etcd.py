@@ -24,7 +24,7 @@ CODES = {
         "restore](operations/restore.md#when-lost-hosts-return), run `recover.yml`.",
     ),
     "EtcdDataDiffers": Code(
-        "Members of etcd [have different data](etcd_members.md#members-with-different-data). As an unknown result: "
+        "Members of etcd [have different data](etcd.md#members-with-different-data). As an unknown result: "
         "their hashes could not be compared.",
         "Run `recover.yml`, which replaces a member that the majority outvotes. Without such a majority, first "
         "switch off the hosts whose data you do not want.",
@@ -53,7 +53,7 @@ CODES = {
         "between the members.",
     ),
     "EtcdLinkBroken": Code(
-        "Two members of etcd [do not reach each other](etcd_members.md#broken-links).",
+        "Two members of etcd [do not reach each other](etcd.md#broken-links).",
         "Check the network and the firewalls between their hosts, for the peer port 2380.",
     ),
     "EtcdLocked": Code(
@@ -111,8 +111,7 @@ CODES = {
         "Check yourself that etcd is healthy and has no other cluster.",
     ),
     "EtcdUnprotected": Code(
-        "The member [would begin a new cluster](etcd_members.md#a-member-that-loses-its-data) after a loss of its "
-        "data.",
+        "The member [would begin a new cluster](etcd.md#a-member-that-loses-its-data) after a loss of its data.",
         "Run `site.yml`. It restarts nothing for this.",
     ),
     "EtcdUnreachable": Code(

@@ -44,7 +44,8 @@ CODES = {
     ),
     "DirAvailable-…": Code(
         "A folder that must be empty has files. The code contains its path, with `-` for `/`.",
-        "Empty the folder, or move the files away.",
+        "Empty the folder, or move the files away. If etcd has its own file system with `lost+found`, set "
+        "`etcd.local.dataDir` in `cluster_configuration` to a folder below the mount point.",
     ),
     "DiskSpace": Code(
         "A disk has too little free space for a node, an upgrade, a snapshot, a restore or a bundle. A node needs 2 "

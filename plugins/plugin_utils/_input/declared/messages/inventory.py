@@ -43,7 +43,7 @@ CODES = {
     ),
     "InputLimit": Code(
         "A manifest, a patch, a hook or a variable is too large, or nested too deeply.",
-        "Check that it is the right content. See the [limits](variables.md#limits).",
+        "Check that it is the right content. See the [limits](reference/inventory.md#limits).",
     ),
     "InvalidVariable": Code(
         "A variable has a wrong form or type, or a value that is not one of its choices.",
@@ -56,12 +56,12 @@ CODES = {
         "Add its host to the inventory, or remove it with `remove_node.yml`.",
     ),
     "TooManyHosts": Code(
-        "The inventory has more hosts than the [largest supported one](variables.md#limits).",
+        "The inventory has more hosts than the [largest supported one](reference/inventory.md#limits).",
         "To go on, add the code to `cluster_kubeadm_ignore_preflight_errors`.",
     ),
     "UnappliedChange": Code(
         "The inventory has a [change that `site.yml` has not "
-        "applied](reference/runs.md#changes-that-wait-in-the-inventory). Or an object of a [manifest with "
+        "applied](operations/runs.md#changes-that-wait-in-the-inventory). Or an object of a [manifest with "
         "`once`](manifests.md#hand-over-to-another-tool) existed already.",
         "Run `site.yml` as the message says, or take the change back. To let an upgrade apply changed settings, add "
         "this code to `cluster_kubeadm_ignore_preflight_errors`.",
@@ -73,7 +73,7 @@ CODES = {
     "UnknownVariable": Code(
         "A variable that begins with `cluster_`, or a field in its value, does not exist or was removed. It is a "
         "warning if another name looks like a variable of the collection or of kubespray, or if you waive or ignore "
-        "a misspelt code. A name like that of a [safeguard](reference/runs.md#safeguards) stops the run.",
+        "a misspelt code. A name like that of a [safeguard](operations/runs.md#safeguards) stops the run.",
         "Correct its name. If it is your own variable, name it without `cluster_`.",
     ),
     "UnsupportedSetting": Code(

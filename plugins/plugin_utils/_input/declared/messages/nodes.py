@@ -12,7 +12,7 @@ CODES = {
         "Drift: a manifest, CoreDNS, kube-proxy or the configuration of a kubelet has a setting that kubeadm's "
         "ConfigMaps lack. kubeadm would undo it. Or another program has changed a release of `cluster_charts`.",
         "[Add it to the inventory](operations/settings.md), and run `site.yml`. Or [add the "
-        "patch](reference/upgrade.md#changes-by-hand) that the message names.",
+        "patch](operations/upgrade.md#changes-by-hand) that the message names.",
     ),
     "ComponentDown": Code(
         "A component of the cluster does not run or is not healthy, or a pod with a critical priority is not Ready.",
@@ -30,7 +30,7 @@ CODES = {
     "CordonedNode": Code(
         "A run has cordoned a node. It was interrupted, or it is still working on the node.",
         "If no other run is working on the node, repeat the command that has stopped, or run `reboot.yml`. It [tests "
-        "the node, and uncordons it](reference/drains.md#after-a-failure).",
+        "the node, and uncordons it](operations/applications.md#after-a-failure).",
     ),
     "FileDiffers": Code(
         "A file that control plane pods read differs between hosts, or from the inventory.",
@@ -50,7 +50,7 @@ CODES = {
     ),
     "KubeadmFailed": Code("kubeadm failed. The message has its errors.", "Correct the cause, and run again."),
     "KubeadmRehearsal": Code(
-        "kubeadm has failed in the [rehearsal](reference/upgrade.md#the-rehearsal) of an upgrade or a join. The "
+        "kubeadm has failed in the [rehearsal](operations/upgrade.md#the-rehearsal) of an upgrade or a join. The "
         "message has its cause.",
         "Correct the cause. `cluster_kubeadm_ignore_preflight_errors` accepts the name of a check of kubeadm. With "
         "this code in it, kubeadm does not rehearse.",
@@ -80,7 +80,7 @@ CODES = {
     ),
     "KubesprayCoreDNS": Code(
         "An upgrade to Kubernetes 1.31 or older would replace the CoreDNS that kubespray has installed.",
-        "[Save its settings, and allow the replacement](reference/kubespray.md#coredns-of-older-clusters).",
+        "[Save its settings, and allow the replacement](kubespray.md#coredns-of-older-clusters).",
     ),
     "LastControlPlane": Code("The host is the only control plane.", "To remove the whole cluster, run `reset.yml`."),
     "ManifestsDiffer": Code(
@@ -90,7 +90,7 @@ CODES = {
     ),
     "MissingConfigMap": Code(
         "A ConfigMap of kubeadm or of a critical pod is gone. Joins, upgrades or the next start of that pod need it.",
-        "[Create it again](operations/health.md#create-objects-of-kubeadm-again).",
+        "[Create it again](runbooks.md#missingconfigmap-missingpermissions).",
     ),
     "MissingFiles": Code(
         "A control plane lacks certificates, keys or other files of kubeadm, or a file that a flag names. Or a "
@@ -146,7 +146,7 @@ CODES = {
         "CoreDNS and kube-proxy.",
     ),
     "NotRehearsed": Code(
-        "`--check` has left out a part of a [rehearsal](reference/upgrade.md#the-rehearsal), because this part pulls "
+        "`--check` has left out a part of a [rehearsal](operations/upgrade.md#the-rehearsal), because this part pulls "
         "an image, starts a pod or needs a token.",
         "Nothing. The run does this part before its first restart or join.",
     ),

@@ -55,11 +55,11 @@ CODES = {
     ),
     "NoCluster": Code(
         "There is no cluster to recover.",
-        "Run `site.yml` to create one. If you have lost a cluster, [restore a snapshot](operations/total_loss.md) "
-        "instead.",
+        "Run `site.yml` to create one. If you have lost a cluster, "
+        "[restore a snapshot](operations/restore.md#after-a-total-loss) instead.",
     ),
     "NotRepaired": Code(
-        "`recover.yml` has found [this problem](reference/recover.md#problems-and-their-repairs), and it is still "
+        "`recover.yml` has found [this problem](operations/recover.md#problems-and-their-repairs), and it is still "
         "there at the end of the run.",
         "Do what the message advises. After a diagnosis, add `-e recover_apply=true`.",
     ),
@@ -99,7 +99,7 @@ CODES = {
     ),
     "Unreachable": Code(
         "A host does not answer over SSH.",
-        "Start it, or put it into the group [`cluster_dead`](operations/runs.md#dead-hosts). If its address has "
+        "Start it, or put it into the group [`cluster_dead`](concepts.md#dead-hosts). If its address has "
         "changed, correct `ansible_host`. With sudo-rs and a password, [set "
         "`ansible_become_exe`](install.md#connect-with-ssh).",
     ),

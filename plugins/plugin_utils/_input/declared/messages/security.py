@@ -71,8 +71,8 @@ CODES = {
     "EncryptionKeyLost": Code(
         "A control plane lacks a key that Secrets in etcd need, or has another value for it.",
         "If another control plane has it, run `site.yml`. For another value, do what the message says. Otherwise "
-        "restore the file from a [snapshot](operations/backup_restore.md). Do not restart the API servers before "
-        "that.",
+        "restore the files in `/etc/kubernetes/kubeadm.ha/encryption` from a "
+        "[snapshot](operations/backup_restore.md#open-a-snapshot). Do not restart the API servers before that.",
     ),
     "EncryptionRewrite": Code(
         "The API server refuses to store some Secrets again, or etcd still has one with an old key. All of them stay "
@@ -100,12 +100,12 @@ CODES = {
     ),
     "MissingCAKey": Code(
         "The key of a CA is missing, so that nothing can be signed.",
-        "Copy the key from a backup or another host until the run ends.",
+        "Copy the key from a backup or another host until the run ends. Workers can join without it.",
     ),
     "MissingPermissions": Code(
         "A binding of kubeadm is gone. CoreDNS or kube-proxy cannot start again, or nodes cannot join, upgrade or "
         "renew their certificates.",
-        "Restore the binding, or [create it again](operations/health.md#create-objects-of-kubeadm-again).",
+        "Restore the binding, or [create it again](runbooks.md#missingconfigmap-missingpermissions).",
     ),
     "MissingRole": Code("A ClusterRole in `cluster_users` does not exist.", "Create it first, or correct its name."),
     "MissingToken": Code(
@@ -135,7 +135,7 @@ CODES = {
         "A part of the [security profile](security.md) is not as in the inventory, or a kubelet has no certificate "
         "from the cluster's CA.",
         "Run `site.yml`. For a kubelet, see `journalctl -u kubelet-approver` on a control plane. For the audit "
-        "policy, see [its update](reference/security.md#the-audit-policy-of-release-100).",
+        "policy, see [its update](migration.md#if-you-come-from-10).",
     ),
     "StaleKubeconfig": Code(
         "A `~/.kube/config` on a control plane has another CA than the cluster, or an expired certificate.",

@@ -136,7 +136,7 @@ CODES = {
     ),
     "RuntimeEndOfLife": Code(
         "The developers of containerd publish no more security fixes for this release. Or a new host [cannot get the "
-        "default release](variables.md#the-version-of-the-runtime).",
+        "default release](operations/upgrade_runtime.md#the-default-version).",
         "Set `cluster_container_runtime_version`, and run `upgrade.yml`. If you rely on the fixes of your "
         "distribution, add the code to `cluster_kubeadm_ignore_preflight_errors`.",
     ),

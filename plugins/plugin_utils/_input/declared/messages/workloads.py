@@ -18,7 +18,7 @@ CODES = {
     ),
     "AwaitedPod": Code(
         "A wait, a drain or a chart has failed, and depended on this pod. The message has its events and last log "
-        "lines.",
+        "lines, which can contain data of the application.",
         "Correct the first of these pods, and run again. The other errors are often its effects.",
     ),
     "ChartVersion": Code(
@@ -53,7 +53,7 @@ CODES = {
     ),
     "InvalidChart": Code(
         "Helm cannot render a chart with its values.",
-        "Correct the entry. If the chart needs objects of the cluster, [ignore this check](charts.md#what-a-run-does).",
+        "Correct the entry. If the chart needs objects of the cluster, [ignore this check](charts.md#if-it-fails).",
     ),
     "InvalidManifest": Code(
         "A manifest of the pod network or of `cluster_manifests` is invalid. It has no object, a malformed document "
@@ -106,8 +106,7 @@ CODES = {
         "pod network.",
     ),
     "ProbeRepeated": Code(
-        "A probe or a read of the health report failed, and [a later attempt](reference/health.md#repeated-probes) "
-        "succeeded.",
+        "A probe or a read of the health report failed, and a later attempt succeeded.",
         "Nothing, if it happens once after a restart. If it returns, check the load and the log of the target, and "
         "the network to it. For an API server, also check etcd and the load balancer.",
     ),
@@ -122,7 +121,7 @@ CODES = {
     "UnmanagedPods": Code(
         "A drain would delete pods that have no controller, so nothing would create them again.",
         "Delete them, move them into a Deployment, or [approve the "
-        "plan](reference/drains.md#pods-without-a-controller).",
+        "plan](operations/applications.md#pods-without-a-controller).",
     ),
     "UnreadableChart": Code(
         "The controller cannot read or download a chart.",
