@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import re
+import runpy
 from pathlib import Path
 
 import pytest
@@ -28,6 +29,9 @@ DATE = re.compile(
     rf"\b(?:{MONTHS})\b|\b\d+\s+(?:{SHORT_MONTHS})\b|\b(?:{SHORT_MONTHS})\.?\s+\d+\b|\b20\d\d-\d\d-\d\d\b"
 )
 SECTION_TESTED = re.compile(r"^#{2,} +(?:What (?:is|was) )?tested *$", re.MULTILINE | re.IGNORECASE)
+
+MANUAL = sorted((ROOT / "docs").rglob("*.md"))
+GENERATED = re.compile(r"^<!-- BEGIN (.+?):.*?^<!-- END \1 -->$", re.MULTILINE | re.DOTALL)
 
 by_document = pytest.mark.parametrize("path", DOCUMENTS, ids=lambda path: str(path.relative_to(ROOT)))
 by_record_of_tests = pytest.mark.parametrize("page", ["docs/tested.md", "tests/COVERAGE.md"])
@@ -73,6 +77,37 @@ def test_menu_of_the_site_has_each_page_once() -> None:
     menu = ROOT / "docs/docsite/index.md"
     listed = [ROOT / f"{name}.md" for name in re.findall(r"^docs/\S+$", menu.read_text(), re.MULTILINE)]
     assert sorted(listed) == sorted({*(ROOT / "docs").rglob("*.md")} - {menu})
+
+
+def words_by_hand(text: str) -> int:
+    """Count as ``wc -w`` does, with examples and tables, but without the parts that ``make generate`` writes."""
+    return len(GENERATED.sub("", text).split())
+
+
+def test_only_generated_parts_are_left_out_of_the_count() -> None:
+    part = "<!-- BEGIN {0}: make generate writes this -->\n| a | b |\n<!-- END {0} -->\n"
+    assert words_by_hand(f"one\n{part.format('first')}two three\n{part.format('second')}four") == 4
+
+
+def test_manual_has_at_most_40000_words_written_by_hand() -> None:
+    assert sum(words_by_hand(page.read_text(encoding="utf-8")) for page in MANUAL) <= 40_000
+
+
+def test_contributing_has_at_most_1500_words() -> None:
+    assert words_by_hand((ROOT / "CONTRIBUTING.md").read_text(encoding="utf-8")) <= 1_500
+
+
+def test_exactly_the_generated_pages_say_so_in_their_first_three_lines() -> None:
+    texts = {str(page.relative_to(ROOT)): page.read_text(encoding="utf-8") for page in MANUAL}
+    files = runpy.run_path(str(ROOT / "tests/generate.py"))["files"]
+    written = {path for path, _content in files() if path in texts}
+    assert {path for path, text in texts.items() if GENERATED.search(text)} == written
+    assert {path for path, text in texts.items() if "generated" in " ".join(text.splitlines()[:3])} == written
+
+
+def test_no_task_has_a_second_page_in_the_reference() -> None:
+    tasks, references = ({page.name for page in ROOT.glob(f"docs/{name}/*")} for name in ("operations", "reference"))
+    assert tasks & references == set()
 
 
 def possible_marks(place: str) -> set[str]:
