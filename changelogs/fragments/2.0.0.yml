@@ -1,12 +1,13 @@
 ---
 release_summary: >-
-  Release 2.0 protects a cluster by default, refuses more of what loses data, and adds pools and the replacement of hosts.
+  Release 2.0 protects a cluster by default, refuses more of what loses data, and adds pools, the replacement of hosts, and the change of the pod network.
   Before you install it, read ``docs/migration.md``. It has each step, and the successor of each removed name.
 major_changes:
   - >-
     A new cluster has encrypted Secrets, enforced network policies, local backups, a timer that renews certificates, and kubelets
     that reserve memory and stop their pods in order. A running cluster gets the timers from ``site.yml``, and the rest from ``upgrade.yml``.
   - replace - the new playbook replaces healthy hosts, by spare machines or with the hook ``cluster_hook_reinstall``.
+  - change_network - the new playbook moves a running cluster to Calico or Cilium, or to Calico's VXLAN. A restore can take that back.
   - pools, pool_image - the new playbooks let the workers of an autoscaler join by themselves.
 minor_changes:
   - kubeadm rehearses an upgrade and each join on all hosts, before the first restart.
@@ -24,6 +25,7 @@ minor_changes:
   - remove_node - ``remove_node_name`` takes several names, and the last key of etcd's CA moves to a host that stays.
   - The timer for certificates also renews those of etcd hosts, and makes up for a missed run after a boot.
   - kubeadm_join has the option ``rehearse``. held_packages and verified_binaries have ``download_to``.
+  - helm_release - with ``force``, it also uninstalls a pod network.
   - Plans no longer call Kubernetes 1.35 and 1.36 ``proven``, because upstream's programs of these versions are untested. Both stay accepted.
   - The manual has one page for each task, and a new one on giving access to colleagues. Update links to pages in ``docs/reference``.
 breaking_changes:
