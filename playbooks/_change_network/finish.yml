@@ -5,6 +5,10 @@
   gather_facts: false
   any_errors_fatal: true
   max_fail_percentage: 0
+  module_defaults:
+    kubeadm.ha.internal.network_change:
+      change: "{{ change_network_made.change }}"
+      target: "{{ change_network_made.target }}"
   tasks:
     - name: End a run that has lost a host or its lease
       kubeadm.ha.internal.operation:
@@ -12,10 +16,8 @@
       run_once: true
 
     - name: Check that no pod uses it, and give the way back up
-      kubeadm.ha.internal.network_change: &step
+      kubeadm.ha.internal.network_change:
         step: commit
-        change: "{{ change_network_made.change }}"
-        target: "{{ change_network_made.target }}"
       delegate_to: "{{ change_network_made.api_host }}"
       run_once: true
 
@@ -28,7 +30,6 @@
 
     - name: Delete its objects
       kubeadm.ha.internal.network_change:
-        <<: *step
         step: remove
       delegate_to: "{{ change_network_made.api_host }}"
       run_once: true
@@ -40,7 +41,6 @@
 
     - name: Wait until the remaining network works on each node
       kubeadm.ha.internal.network_change:
-        <<: *step
         step: wait
         timeout_seconds: "{{ cluster_verify_timeout_seconds | default(omit) }}"
       delegate_to: "{{ change_network_made.api_host }}"
@@ -77,7 +77,6 @@
 
     - name: Enforce the policies again, and delete the record of the change
       kubeadm.ha.internal.network_change:
-        <<: *step
         step: end
       delegate_to: "{{ change_network_made.api_host }}"
       run_once: true
