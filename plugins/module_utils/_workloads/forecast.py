@@ -14,13 +14,17 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
+from itertools import islice
 
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem, listed, some
 from .._kubernetes.pods import is_cilium_operator
 from . import placement
+from .budgets import Budgets
 from .census import Answer, Census, Pod, Workload
+from .node_filter import NodeFilter
 from .scheduler import Scheduler
+from .siblings import Siblings
 from .verdict import FAIL, UNMANAGED, WARN, Record, record
 
 _UNAVAILABLE = "WorkloadUnavailable"
@@ -67,21 +71,20 @@ class Forecast:
             yield from (record(WARN, problem) for problem in self._node_warnings(f"node {node}", pods))
         for pods in _grouped(self.census.pods, lambda pod: pod.workload.title if pod.workload else pod.name).values():
             yield from _dry_run_findings(pods)
-        for batch, used in self._usage_by_batch():
-            evicted = [pod for node in batch for pod in by_node.get(node, ()) if not pod.held]
-            yield from self._rescheduling(batch, evicted, used)
+        yield from self._drains(by_node)
         yield from (record(WARN, problem) for problem in self._bound_volumes())
 
-    def _usage_by_batch(self) -> Iterator[tuple[Collection[str], dict[str, Counter[str]]]]:
-        """Yield each batch, and what pods and the reservations until then take of each node."""
-        used = dict(self.census.used)
-        at_drain = _reserved(self.reservations, at_drain=True)
+    def _drains(self, by_node: dict[str, list[Pod]]) -> Iterator[Record]:
+        """Yield the findings about each batch, for the room that pods and the reservations until then leave."""
+        scheduler = Scheduler(self.census, self._filter)
         for node, memory in _reserved(self.reservations, at_drain=False).items():
-            used[node] = used.get(node, Counter()) + memory
+            scheduler.reserve(node, memory)
+        at_drain = _reserved(self.reservations, at_drain=True)
         for batch in self.batches:
-            yield batch, dict(used)
+            evicted = [pod for node in batch for pod in by_node.get(node, ()) if not pod.held]
+            yield from self._rescheduling(scheduler, batch, evicted)
             for node in at_drain.keys() & batch:
-                used[node] = used.get(node, Counter()) + at_drain[node]
+                scheduler.reserve(node, at_drain[node])
 
     def _node_warnings(self, node: str, pods: list[Pod]) -> Iterator[Problem]:
         """Yield a warning for each kind of pod or data that the drain of this node loses or interrupts."""
@@ -129,16 +132,21 @@ class Forecast:
             _affinity, names = by_affinity.setdefault(json.dumps(volume.affinity), (volume.affinity, []))
             names.append(f"{volume.name} (claim {volume.claim})")
         for affinity, names in by_affinity.values():
-            nodes = [*self._scheduler.nodes_with(affinity)]
+            nodes = [*islice(self._filter.sets.names(self._filter.nodes_with(affinity)), 2)]
             if len(nodes) == 1 and nodes[0] in drained:
                 yield nodes[0], names
 
     @cached_property
-    def _scheduler(self) -> Scheduler:
-        return Scheduler(self.census)
+    def _filter(self) -> NodeFilter:
+        return NodeFilter(self.census)
 
-    def _rescheduling(self, batch: Collection[str], pods: list[Pod], used: dict[str, Counter[str]]) -> Iterator[Record]:
+    @cached_property
+    def _budgets(self) -> Budgets:
+        return Budgets(self.census.budgets)
+
+    def _rescheduling(self, scheduler: Scheduler, batch: Collection[str], pods: list[Pod]) -> Iterator[Record]:
         """Simulate the scheduler for the Ready pods of one batch, and yield what would interrupt their workloads."""
+        scheduler.begin(batch)
         place = f"node {some(sorted(batch))}"
         all_pinned: list[Pod] = []
         for group in _grouped(pods, lambda pod: pod.workload.title if pod.workload else "").values():
@@ -147,12 +155,12 @@ class Forecast:
             ready = [pod for pod in group if pod.ready]
             if not workload or not workload.needs or not ready:
                 continue
-            sibling_nodes = {node for node, count in workload.places.items() if count > 0 and node not in batch}
-            has_all_pods_in_batch = not sibling_nodes
+            siblings = scheduler.siblings(workload)
+            has_all_pods_in_batch = not siblings.exist
             stranded: list[Pod] = []  # no other node takes them now
             reasons: set[str] = set()
             for pod in ready:
-                if obstacles := self._scheduler.schedule(pod, workload, batch, used, sibling_nodes):
+                if obstacles := scheduler.schedule(pod, workload, siblings):
                     stranded.append(pod)
                     reasons |= obstacles
 
@@ -162,22 +170,25 @@ class Forecast:
                     WARN, Problem(place, workload.title, "pods that ignore a cordon", "none", action, "Interruption")
                 )
             elif stranded:
-                pinned, lost = self._pinned_and_lost(stranded, workload, batch)
+                pinned = [pod for pod in stranded if scheduler.is_pinned(pod, workload)]
+                lost = [pod for pod in pinned if not self._can_return(pod, workload)]
                 all_pinned += pinned
-                status, action, code = self._judge_stranded(example, lost, sibling_nodes)
+                status, action, code = self._judge_stranded(example, lost, siblings)
                 found = f"no other node for {some([pod.name for pod in stranded])}, because of {some(sorted(reasons))}"
                 yield record(status, Problem(place, workload.title, found, "one", action, code))
             # Runs move cluster DNS before a drain.
-            elif has_all_pods_in_batch and example.labels.get("k8s-app") != "kube-dns" and not self._budgets(example):
+            elif (
+                has_all_pods_in_batch and example.labels.get("k8s-app") != "kube-dns" and not self._budgets.of(example)
+            ):
                 action = "It is down until a new pod is Ready. Give it several replicas and a PodDisruptionBudget."
                 yield record(
                     WARN, Problem(place, workload.title, "all its pods here", "one elsewhere", action, "Interruption")
                 )
         yield from self._deadlocks(place, all_pinned)
 
-    def _judge_stranded(self, example: Pod, lost: list[Pod], sibling_nodes: set[str]) -> tuple[str, str, str]:
+    def _judge_stranded(self, example: Pod, lost: list[Pod], siblings: Siblings) -> tuple[str, str, str]:
         """Return the status, the action and the code for a workload with pods that no other node takes now."""
-        if self.removal and not lost and sibling_nodes and is_cilium_operator(example.labels):
+        if self.removal and not lost and siblings.exist and is_cilium_operator(example.labels):
             action = "One pod is enough. Remove the host from the inventory afterwards, and run site.yml."
             return WARN, action, _UNAVAILABLE
         if lost or self.removal:
@@ -185,29 +196,12 @@ class Forecast:
             return FAIL if lost else WARN, action, _UNAVAILABLE
         return WARN, "The pods do not run until their node is back.", "Interruption"
 
-    def _pinned_and_lost(
-        self, stranded: list[Pod], workload: Workload, batch: Collection[str]
-    ) -> tuple[list[Pod], list[Pod]]:
-        """Return the pods that no other node will ever take, and those of them that cannot return to the batch."""
-        pinned, lost = [], []
-        for pod in stranded:
-            if any(name not in batch for name in self._scheduler.possible_nodes(pod, workload)):
-                continue
-            pinned.append(pod)
-            if self.removal or not self._can_return(pod, workload):
-                lost.append(pod)
-        return pinned, lost
-
     def _can_return(self, pod: Pod, workload: Workload) -> bool:
-        """Return whether a node takes the pod after the run. A spare gets the labels of a node, but not its volumes."""
-        return any(
-            not (name in self.with_spare and self._scheduler.has_volume_on(pod, name))
-            for name in self._scheduler.possible_nodes(pod, workload)
-        )
-
-    def _budgets(self, pod: Pod) -> list[Document]:
-        budgets = self.census.budgets.get(pod.name.partition("/")[0], ())
-        return [budget for budget in budgets if placement.selects(budget["selector"], pod.labels)]
+        """Return whether a node takes a pinned pod after its drain. A spare gets labels, but no volumes."""
+        if self.removal:
+            return False
+        names = self._filter.sets.names(self._filter.possible_nodes(pod, workload))
+        return any(not (name in self.with_spare and self._filter.has_volume_on(pod, name)) for name in names)
 
     def _deadlocks(self, place: str, pinned: list[Pod]) -> Iterator[Record]:
         """Yield an error for each budget that allows the eviction of some of these pods, but not of all.
@@ -216,7 +210,7 @@ class Forecast:
         """
         counts: Counter[tuple[str, int]] = Counter()
         for pod in pinned:
-            for budget in self._budgets(pod):
+            for budget in self._budgets.of(pod):
                 counts[budget["name"], budget["expectedPods"] - budget["desiredHealthy"]] += 1
         for (name, max_unavailable), count in counts.items():
             if 0 < max_unavailable < count:

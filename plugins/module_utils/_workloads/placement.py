@@ -52,12 +52,22 @@ def needs(spec: Document) -> Counter[str]:
     return total
 
 
+def free(resource: str, node: Document, used: Counter[str]) -> int:
+    """Return how much of a resource the node has left, in thousandths. It has each host port once."""
+    default = "1" if resource.startswith("port ") else "0"
+    return thousandths(node["status"].get("allocatable", {}).get(resource, default)) - used[resource]
+
+
+def lack_of(resource: str) -> str:
+    """Return the reason for a message."""
+    return f"no free {resource}"
+
+
 def lacking(wanted: Counter[str], node: Document, used: Counter[str]) -> str:
     """Return which resource the node lacks for the pod, as a reason for a message; empty if the pod fits."""
-    allocatable = node["status"].get("allocatable", {})
-    for name, amount in wanted.items():
-        if used[name] + amount > thousandths(allocatable.get(name, "1" if name.startswith("port ") else "0")):
-            return f"no free {name}"
+    for resource, amount in wanted.items():
+        if amount > free(resource, node, used):
+            return lack_of(resource)
     return ""
 
 

@@ -3,136 +3,102 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find a node for an evicted pod, with the rules of ``placement``. Pure.
 
-A test of each pod against each node would take minutes with 1,000 nodes. So the nodes are filtered once for all pods
-with the same rules, and the emptiest node is tried first, as Kubernetes' scheduler prefers it.
+A test of each pod against each node would take minutes with 1,000 nodes. So each obstacle has the set of the nodes that
+it closes, and a pod gets the emptiest node that is in none of them.
 """
 
 from __future__ import annotations
 
-import json
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
-from .._common.https_json import Document
-from .._kubernetes.client import describe_node
 from . import placement
 from .census import Census, Pod, Workload
-
-_CORDON = "a cordon"
-_ALLOWED = ""
+from .node_filter import ALLOWED, NodeFilter
+from .node_sets import NO_NODES, NodeSet
+from .shortage import Shortage
+from .siblings import Homes, Siblings
 
 
 class Scheduler:
-    """Places pods on the nodes of a census, which it does not change."""
+    """Places the pods of a census, which it does not change, for one batch after the other."""
 
-    def __init__(self, census: Census) -> None:
-        self._nodes = census.nodes
-        self._load = {
-            name: placement.load(node, census.used.get(name, Counter())) for name, node in self._nodes.items()
-        }
-        self._unschedulable = _unschedulable(census.nodes)
-        self._affinity_by_claim = {volume.claim: volume.affinity for volume in census.volumes}
-        self._nodes_by_label: dict[tuple[str, str], set[str]] = defaultdict(set)
-        for name, node in self._nodes.items():
-            for label in node["metadata"].get("labels", {}).items():
-                self._nodes_by_label[label].add(name)
-        self._filtered: dict[str, dict[str, list[str]]] = {}
+    def __init__(self, census: Census, node_filter: NodeFilter) -> None:
+        self._nodes, self._filter, self._sets = census.nodes, node_filter, node_filter.sets
+        self._used = {name: census.used.get(name, Counter()) for name in census.nodes}
+        self._used_with_moved_pods: dict[str, Counter[str]] = {}
+        self._batch_names: frozenset[str] = frozenset()
+        self._batch = NO_NODES
+        self._homes: dict[str, Homes] = {}
+        self._shortages = {resource: Shortage(amounts) for resource, amounts in _requested_amounts(census).items()}
+        for name, used in self._used.items():
+            self._note_usage(name, used, self._shortages)
 
-    def nodes_with(self, affinity: Document) -> set[str]:
-        """Return the nodes that meet the node affinity of a volume."""
-        candidates = {name for term in affinity["nodeSelectorTerms"] for name in self._candidates_for(term)}
-        return {name for name in candidates if placement.is_selected(self._nodes[name], affinity)}
+    def reserve(self, name: str, resources: Counter[str]) -> None:
+        """Take these resources from a node for all later batches."""
+        if name in self._nodes:
+            self._used[name] = self._used[name] + resources
+            self._note_usage(name, self._used[name], resources.keys() & self._shortages.keys())
 
-    def possible_nodes(self, pod: Pod, workload: Workload) -> Iterator[str]:
-        """Yield the nodes that could take the pod later: resources become free, and nodes become Ready."""
-        allowed = self._nodes_by_obstacle(pod, workload).get(_ALLOWED, ())
-        return (name for name in allowed if self._unschedulable.get(name) != _CORDON)
+    def begin(self, batch: Collection[str]) -> None:
+        """Begin the drain of these nodes, with all pods where the census has found them."""
+        for name, used in self._used_with_moved_pods.items():
+            self._note_usage(name, self._used[name], used.keys() & self._shortages.keys())
+        self._used_with_moved_pods = {}
+        self._batch_names, self._batch = frozenset(batch), self._sets.of(batch)
 
-    def has_volume_on(self, pod: Pod, name: str) -> bool:
-        """Return whether a volume of the pod is on the machine of this node."""
-        return any(placement.selects_by_name(self._nodes[name], affinity) for affinity in self._affinities(pod))
+    def siblings(self, workload: Workload) -> Siblings:
+        """Return the pods of a workload that are outside of the batch at its begin."""
+        if workload.title not in self._homes:
+            self._homes[workload.title] = Homes(workload, self._nodes, self._sets)
+        return Siblings(self._homes[workload.title], self._batch_names, self._batch)
 
-    def schedule(
-        self, pod: Pod, workload: Workload, batch: Collection[str], used: dict[str, Counter[str]], siblings: set[str]
-    ) -> set[str]:
+    def is_pinned(self, pod: Pod, workload: Workload) -> bool:
+        """Return whether no node outside of the batch will ever take the pod."""
+        return not self._filter.possible_nodes(pod, workload) & ~self._batch
+
+    def schedule(self, pod: Pod, workload: Workload, siblings: Siblings) -> set[str]:
         """Give the pod a node outside of the batch, or return the reasons why none takes it.
 
-        On success the result is empty, the node is added to ``siblings``, and the pod's requests are added to ``used``.
+        On success the result is empty, and the pod is added to ``siblings``.
         """
-        occupied_domains = {
-            (key, self._nodes[name]["metadata"]["labels"].get(key))
-            for key in placement.apart_by(workload.spec, pod.labels)
-            for name in siblings & self._nodes.keys()
-        }
-        by_obstacle = self._nodes_by_obstacle(pod, workload)
+        candidates = self._sets.everything & ~self._batch
         reasons = set()
-        for name in by_obstacle.get(_ALLOWED, ()):
-            if name in batch:
-                continue
-            if reason := self._present_obstacle(name, workload, used.get(name, Counter()), occupied_domains):
+        for reason, closed in self._obstacles(pod, workload, siblings):
+            if candidates & closed:
                 reasons.add(reason)
-                continue
-            used[name] = used.get(name, Counter()) + workload.needs
-            siblings.add(name)
-            return set()
-        return (reasons | self._lasting_obstacles(by_obstacle, batch)) or {"the size of the cluster"}
+                candidates &= ~closed
+        if not candidates:
+            return reasons or {"the size of the cluster"}
+        name = self._sets.first(candidates)
+        used = self._used_with_moved_pods.get(name, self._used[name]) + workload.needs
+        self._used_with_moved_pods[name] = used
+        self._note_usage(name, used, workload.needs)
+        siblings.add(name)
+        return set()
 
-    def _present_obstacle(
-        self, name: str, workload: Workload, used: Counter[str], occupied_domains: set[tuple[str, str]]
-    ) -> str:
-        """Return why a node that the pod's rules allow does not take it now; empty if it does."""
-        node = self._nodes[name]
-        if name in self._unschedulable:
-            return self._unschedulable[name]
-        if lacking := placement.lacking(workload.needs, node, used):
-            return lacking
-        if not occupied_domains.isdisjoint(node["metadata"]["labels"].items()):
-            return "its anti-affinity"
-        return ""
+    def _obstacles(self, pod: Pod, workload: Workload, siblings: Siblings) -> Iterator[tuple[str, NodeSet]]:
+        """Yield each reason with the nodes that it closes to the pod. A message names only the first one of a node."""
+        for obstacle, nodes in self._filter.by_obstacle(pod, workload).items():
+            if obstacle != ALLOWED:
+                yield obstacle, nodes
+        yield "a cordon", self._filter.cordoned
+        yield "a node that is not Ready", self._filter.not_ready
+        for resource, amount in workload.needs.items():
+            yield placement.lack_of(resource), self._shortages[resource].lacking(amount)
+        yield "its anti-affinity", siblings.occupied(placement.apart_by(workload.spec, pod.labels))
 
-    def _lasting_obstacles(self, by_obstacle: dict[str, list[str]], batch: Collection[str]) -> set[str]:
-        """Return the rules of the pod that exclude a node outside of the batch."""
-        counts = {obstacle: sum(name not in batch for name in names) for obstacle, names in by_obstacle.items()}
-        obstacles = {obstacle for obstacle, count in counts.items() if count and obstacle != _ALLOWED}
-        other_nodes = len(self._nodes) - sum(name in self._nodes for name in batch)
-        if sum(counts.values()) < other_nodes:
-            obstacles.add("its volume")
-        return obstacles
-
-    def _nodes_by_obstacle(self, pod: Pod, workload: Workload) -> dict[str, list[str]]:
-        """Group the nodes that can mount the pod's volumes by ``placement.obstacle``, with the emptiest node first."""
-        affinities = self._affinities(pod)
-        rules = placement.node_rules(workload.spec)
-        key = json.dumps([rules, affinities], sort_keys=True)
-        if key not in self._filtered:
-            mounting = set.intersection(*map(self.nodes_with, affinities)) if affinities else set(self._nodes)
-            by_obstacle: dict[str, list[str]] = {}
-            for name in sorted(mounting, key=lambda name: (self._load[name], name)):
-                by_obstacle.setdefault(placement.obstacle(rules, self._nodes[name]), []).append(name)
-            self._filtered[key] = by_obstacle
-        return self._filtered[key]
-
-    def _affinities(self, pod: Pod) -> list[Document]:
-        return [self._affinity_by_claim[claim] for claim in pod.claims if claim in self._affinity_by_claim]
-
-    def _candidates_for(self, term: Document) -> Collection[str]:
-        """Return at least the nodes that match this term. That of a local volume names the label of one node."""
-        for rule in term.get("matchExpressions") or ():
-            if rule["operator"] == "In":
-                return [name for value in rule["values"] for name in self._nodes_by_label[rule["key"], value]]
-        return self._nodes
+    def _note_usage(self, name: str, used: Counter[str], changed_resources: Iterable[str]) -> None:
+        for resource in changed_resources:
+            free = placement.free(resource, self._nodes[name], used)
+            self._shortages[resource].set_free(name, self._sets.only(name), free)
 
 
-def _unschedulable(nodes: dict[str, Document]) -> dict[str, str]:
-    """Return the nodes that take no pod now, each with the reason.
-
-    A node that a run has cordoned does not count as cordoned, because a run uncordons it again.
-    """
-    reasons = {}
-    for name, node in nodes.items():
-        described = describe_node(node)
-        if node["spec"].get("unschedulable") and not described["drained"]:
-            reasons[name] = _CORDON
-        elif not described["ready"]:
-            reasons[name] = "a node that is not Ready"
-    return reasons
+def _requested_amounts(census: Census) -> dict[str, set[int]]:
+    """Return by resource the amounts that the evicted pods request."""
+    amounts: dict[str, set[int]] = defaultdict(set)
+    for pod in census.pods:
+        if pod.workload:
+            for resource, amount in pod.workload.needs.items():
+                amounts[resource].add(amount)
+    return amounts

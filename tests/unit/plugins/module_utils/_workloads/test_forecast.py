@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A plan refuses only the drains that are certain to fail. tests/applications asks a real API server."""
 
+import sys
 from collections import Counter
 from unittest.mock import Mock
 
+import drains
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import placement
@@ -150,3 +152,51 @@ def test_comparisons_of_pods_with_nodes_grow_no_faster_than_the_cluster(monkeypa
         assert len(findings) == findings_per_node * size
         calls[size] = sum(rule.call_count for rule in rules.values()) - sum(calls.values())
     assert 0 < calls[200] <= 11 * calls[20]
+
+
+def executed_lines(forecast):
+    lines = 0
+
+    def count(_frame, event, _argument):
+        nonlocal lines
+        lines += event == "line"
+        return count
+
+    former = sys.gettrace()
+    sys.settrace(count)
+    try:
+        list(forecast.findings())
+    finally:
+        sys.settrace(former)
+    return lines
+
+
+@pytest.mark.parametrize("kind", drains.KINDS)
+def test_work_grows_no_faster_than_the_cluster(kind):
+    few, many = (executed_lines(drains.forecast(kind, count, pods_per_node=3)) for count in (30, 300))
+    assert many <= 11 * few
+
+
+def stranded_by_node(census, batches):
+    findings = Forecast(census, batches, 300, "reboot").findings()
+    return {one["host"]: one["found"].partition("because of ")[2] for one in findings if "because of" in one["found"]}
+
+
+def test_room_that_a_batch_has_taken_is_free_for_the_next_one():
+    workload = Workload("ReplicaSet a/a", Counter(w1=1, w2=1), {"nodeSelector": {"name": "w3"}}, Counter(cpu=2000))
+    pods = [Pod(f"a/{name}", name, workload) for name in workload.places]
+    census = Census({name: node(name) for name in ("w1", "w2", "w3")}, pods)
+    assert stranded_by_node(census, [["w1"], ["w2"]]) == {}
+    assert stranded_by_node(census, [["w1", "w2"]]) == {"node w1, w2": "no free cpu"}
+
+
+def test_drain_opens_a_zone_for_one_pod_if_no_other_stays_there():
+    apart = {"requiredDuringSchedulingIgnoredDuringExecution": [{**TERM, "topologyKey": "zone"}]}
+    workload = Workload("ReplicaSet a/a", Counter(w1=1, w2=1), {"affinity": {"podAntiAffinity": apart}}, Counter(cpu=1))
+    pods = [Pod(f"a/{name}", name, workload, {"app": "a"}) for name in workload.places]
+    census = Census({name: node(name) for name in ("w1", "w2", "w3")}, pods)
+    for one in census.nodes.values():
+        one["metadata"]["labels"]["zone"] = "a"
+    assert stranded_by_node(census, [["w1"]]) == {"node w1": "its anti-affinity"}
+    (finding,) = Forecast(census, [["w1", "w2"]], 300, "reboot").findings()
+    assert finding["found"] == "no other node for a/w2, because of its anti-affinity"
