@@ -30,6 +30,7 @@ from typing import Any
 
 import add_ons
 import distance
+import drains
 import hosts as many_hosts
 import kubespray
 import leases
@@ -320,6 +321,11 @@ def nodes():
         site(inventory=inventory)
         host("cp1").check_output("printf %s %s >/opt/measured && chmod +x /opt/measured", "%s", EACH_MODULE)
         return [Figure(*figure) for figure in many_nodes.figures(inventory, say)]
+
+
+def forecast() -> list[Figure]:
+    """The processor time of the forecast of drains, with ten times as many nodes. It needs no lab."""
+    return [Figure(*figure) for figure in drains.figures(say)]
 
 
 def idle(tree: Path = ROOT, inventory: Path = INVENTORY, more: tuple[str, ...] = ()) -> None:
@@ -648,6 +654,7 @@ PARTS = {
     "hosts": growth,
     "pods": pods,
     "nodes": nodes,
+    "forecast": forecast,
     "presets": presets,
     "delay": delay,
     "kube_vip": kube_vip,
@@ -659,10 +666,11 @@ def main() -> None:
     parts = sys.argv[1:] or (["kubespray"] if kubespray.CHECKOUT else PARTS)
     figures = [figure for part in parts for figure in {**PARTS, "unchanged": unchanged}[part]()]
     print(re.sub(r" +$", "", table(figures), flags=re.MULTILINE))
+    STATE.mkdir(parents=True, exist_ok=True)
     results = STATE / "bench.json"
     earlier = json.loads(results.read_text()) if results.exists() else {}
     results.write_text(json.dumps(earlier | {figure.key: round(figure.value, 3) for figure in figures}, indent=2))
-    if parts != ["unchanged"]:
+    if {*parts} - {"unchanged", "forecast"}:
         lab("down")
     sys.exit(not figures or any(figure.value > figure.goal for figure in figures))
 
