@@ -5,7 +5,7 @@
   gather_facts: false
   any_errors_fatal: true
   max_fail_percentage: 0
-  module_defaults:
+  module_defaults: &change
     kubeadm.ha.internal.network_change:
       change: "{{ change_network_made.change }}"
       target: "{{ change_network_made.target }}"
@@ -65,6 +65,42 @@
       vars:
         ansible_pipelining: true # the settings have passwords
       changed_when: false # the record is for the next run, and changes nothing on the host
+
+- name: Give the controller managers a larger pod subnet, one at a time
+  hosts: change_network_subnet
+  gather_facts: false
+  order: sorted
+  serial: 1
+  max_fail_percentage: 0
+  tasks:
+    - name: End a run that has lost a host or its lease
+      kubeadm.ha.internal.operation:
+        step: gate
+
+    - name: Let kubeadm write the manifest again
+      kubeadm.ha.control_plane_settings:
+        cluster: "{{ change_network_made.settings.cluster }}"
+
+- name: End the change
+  hosts: change_network_end
+  gather_facts: false
+  any_errors_fatal: true
+  max_fail_percentage: 0
+  module_defaults: *change
+  tasks:
+    - name: Give the larger pod subnet to kubeadm and kube-proxy
+      delegate_to: "{{ change_network_made.api_host }}"
+      run_once: true
+      when: change_network_made.settings is truthy
+      block:
+        - name: Update the ConfigMap of kubeadm
+          kubeadm.ha.kubernetes_objects:
+            objects: ["{{ change_network_made.settings.record }}"]
+
+        - name: Restart kube-proxy with its new configuration, one node at a time
+          kubeadm.ha.kube_proxy_settings:
+            configuration: "{{ change_network_made.settings.kube_proxy }}"
+          when: change_network_made.settings.kube_proxy is truthy
 
     - name: Test each node with a probe pod, while the policies are still suspended
       ansible.builtin.include_tasks: ../_shared/tasks/probe.yml

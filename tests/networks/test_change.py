@@ -19,7 +19,7 @@ from replacements import expect_settled
 from restores import DEFAULT, Cluster
 from support import ROOT, ansible_environment, eventually, findings, host, import_images, succeed
 from traffic import IMAGE, PODS, pod
-from visitors import clients, deploy
+from visitors import REQUESTS_PER_SECOND, clients, deploy
 
 pytestmark = pytest.mark.state("empty", older=True)
 
@@ -29,6 +29,8 @@ HOST_PORT = 18080
 POLICIES = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies"
 # The lab's kernel has no IP-in-IP. The change from bgp has the same steps.
 CHANGES = ("bridge-calico", "bridge-cilium", "flannel-calico", "flannel-cilium", "calico-cilium", "bgp-calico")
+# By change: a subnet with too few ranges for both networks, and the one for which the plan has to ask.
+FULL = {"bridge-calico": ("10.244.0.0/21", "10.244.0.0/20"), "flannel-cilium": ("10.244.0.0/22", "10.244.0.0/21")}
 
 
 def archives(change):
@@ -44,6 +46,7 @@ def with_images(change):
 class Changing(Cluster):
     def __init__(self, folder, change):
         self.former, self.next = change.split("-")
+        self.subnets = dict(zip((self.former, self.next), FULL.get(change, ["10.244.0.0/16"] * 2), strict=True))
         groups = DEFAULT if change == CHANGES[0] else SMALL
         super().__init__(folder, groups, cluster_network_policy=None)
         self.variables["cluster_kubeconfig_path"] = str(ROOT / ".lab/kubeconfig")
@@ -51,7 +54,7 @@ class Changing(Cluster):
 
     def choose(self, network):
         others = {name: value for name, value in self.variables.items() if name not in NETWORK_VARIABLES}
-        self.variables = others | variables_of(network)
+        self.variables = others | variables_of(network) | {"cluster_pod_subnet": self.subnets[network]}
 
     def kubectl(self, arguments):
         return host("cp1").check_output(f"kubectl --kubeconfig /etc/kubernetes/admin.conf {arguments}")
@@ -78,6 +81,11 @@ class Changing(Cluster):
         else:
             eventually(lambda: not self.leftovers(leaving), f"nothing is left of {leaving}: {self.leftovers(leaving)}")
         expect_settled(self, WARNINGS)
+
+
+def expect_short(gaps):
+    """While one of the application's two pods is out of reach, there is no gap, but half of the requests fail."""
+    assert gaps.api <= 2 and gaps.application <= 2 and gaps.failed <= 2 * REQUESTS_PER_SECOND, gaps
 
 
 def start_agents(cluster):
@@ -120,7 +128,12 @@ def consent(cluster):
 
 
 def test_plan_names_the_playbook_and_its_preview_changes_nothing(cluster, consent):
+    former_subnet, subnet = cluster.subnets.values()
+    if former_subnet != subnet:
+        too_small = cluster.run("change_network", cluster_pod_subnet=former_subnet, **consent)
+        assert f"set cluster_pod_subnet to {subnet}" in too_small.output, too_small.output
     plan = cluster.run("plan")
+    assert len(plan.result["errors"]) == 1, plan.output
     assert "Next, run ansible-playbook kubeadm.ha.change_network" in plan.output, plan.output
     preview = succeed(cluster.run("change_network", "--check", **consent))
     assert preview.changes == set()
@@ -151,7 +164,7 @@ def test_canary_and_a_killed_run_are_continued_and_taken_back(cluster, consent):
 
         cluster.choose(cluster.former)
         succeed(cluster.run("change_network"))
-    assert gaps.api <= 2 and gaps.application <= 2, gaps
+    expect_short(gaps)
     cluster.expect_only(cluster.former, cluster.next)
     eventually(lambda: not cluster.admitted(), "the policy applies again")
     cluster.choose(cluster.next)
@@ -160,7 +173,12 @@ def test_canary_and_a_killed_run_are_continued_and_taken_back(cluster, consent):
 def test_all_nodes_move_while_clients_go_on(cluster, consent):
     with clients() as gaps:
         succeed(cluster.run("change_network", **consent))
-    assert gaps.api <= 2 and gaps.application <= 2, gaps
+    expect_short(gaps)
+    if len({*cluster.subnets.values()}) > 1:
+        succeed(cluster.run("site"))
+        settings = cluster.kubectl("get pods,configmaps --namespace kube-system --output yaml")
+        found = re.findall(r"(?:cluster-cidr=|clusterCIDR: |podSubnet: )([\d./]+)", settings)
+        assert found == [cluster.subnets[cluster.next]] * (len(cluster.groups["control_plane"]) + 2)
     cluster.expect_only(cluster.next, cluster.former)
     assert succeed(cluster.run("change_network")).changes == set()
 

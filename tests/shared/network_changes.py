@@ -8,7 +8,7 @@ from support import host
 
 NETWORK_VARIABLES = ("cluster_network", "cluster_network_manifests", "cluster_calico_mode", "cluster_charts")
 ON_HOSTS = {
-    "bridge": r"cni0|proto 98|bridge.network|10-bridge|networks/bridge|! -d 10.244.0.0/16 -j MASQ|KUBE-ROUTER|KUBE-SRC",
+    "bridge": r"cni0|proto 98|bridge.network|10-bridge|networks/bridge|! -d \S+ -j MASQ|KUBE-ROUTER|KUBE-SRC",
     "flannel": r"(?i:flannel)|cni0|cbr0|KUBE-ROUTER|KUBE-SRC",
     "calico": r"cali|proto (bird|80)",
     "cilium": r"(?i:cilium)|lxc|lookup 200",

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An application with a budget, and clients that measure how long it and the API are away."""
 
+import collections
 import contextlib
 import http.client
 import itertools
@@ -104,10 +105,11 @@ class Visitor:
 
 @dataclass
 class Gaps:
-    """The longest times without an answer, in seconds."""
+    """The longest times without an answer, in seconds, and the number of failed requests to the application."""
 
     api: float = 0.0
     application: float = 0.0
+    failed: int = 0
     details: str = ""
 
 
@@ -121,9 +123,11 @@ def clients():
         writer.goes_on()
         ended = time.monotonic()
     gaps.api, gaps.application = writer.longest_gap, visitor.longest_gap(ended)
+    gaps.failed = len(visitor.failed)
     gaps.details = (
         f"the API's gap began at {writer.gap_began}; {len(writer.written)} of {writer.started} writes; "
-        f"{len(visitor.served)} requests served, and {len(visitor.failed)} failed: {visitor.failed[:5]}"
+        f"{len(visitor.served)} requests served, and {len(visitor.failed)} failed: "
+        f"{[*collections.Counter(visitor.failed).items()][:100]}"
     )
     print(gaps)
     assert (writer.wrong, writer.lost()) == ([], [])

@@ -30,7 +30,12 @@ def parts(change: NetworkChange, side: str) -> list[Document]:
 def whole(change: NetworkChange, side: str) -> Document:
     """Return the cluster's own pool, in the mode of this side."""
     metadata = {"name": change.pool["name"]}
-    return {"apiVersion": API, "kind": "IPPool", "metadata": metadata, "spec": _spec(change, side, change.subnet)}
+    return {
+        "apiVersion": API,
+        "kind": "IPPool",
+        "metadata": metadata,
+        "spec": _spec(change, side, change.subnet_of(side)),
+    }
 
 
 def _spec(change: NetworkChange, side: str, cidr: str) -> Document:

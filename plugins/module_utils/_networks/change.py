@@ -56,8 +56,9 @@ class NetworkChange:
     """The record, from which a later run goes on or goes back.
 
     Attributes:
-        subnet: the pod subnet.
-        ranges: the parts of it that the next network uses. The former one uses the rest.
+        former_subnet: the pod subnet before the change.
+        subnet: that after the change. It is the same, or a larger one around it.
+        ranges: the parts of it that the next network uses. The former one uses the rest of its own subnet.
         pool: for a change of Calico's mode, the name and the spec of its IPPool before the change.
         cilium_values: see ``CILIUM_VALUES``.
         confirmed: the consequences for policies that the user has accepted.
@@ -66,6 +67,7 @@ class NetworkChange:
 
     former: Side
     next: Side
+    former_subnet: str
     subnet: str
     ranges: list[str]
     pool: Document = field(default_factory=dict)
@@ -85,8 +87,11 @@ class NetworkChange:
     def side(self, side: str) -> Side:
         return self.former if side == FORMER else self.next
 
+    def subnet_of(self, side: str) -> str:
+        return self.former_subnet if side == FORMER else self.subnet
+
     def ranges_of(self, side: str) -> list[str]:
-        return self.ranges if side == NEXT else without(self.subnet, self.ranges)
+        return self.ranges if side == NEXT else without(self.former_subnet, self.ranges)
 
     def side_of(self, address: str) -> str:
         """Return the network that has given this address to a pod."""

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import functools
 import glob
+import json
 import os
 from collections.abc import Iterator
 
@@ -60,10 +61,15 @@ def _changes(run: Runner, network: descriptions.Network, subnet: str) -> Iterato
 
 
 def routes(run: Runner, protocol: str, subnet: str) -> Iterator[Change]:
-    """Yield the removal of the routes to other nodes. Those to the pods of this node have the scope ``link``."""
-    selector = ("root", subnet, "proto", protocol, "scope", "global")
-    if output_of(run, "ip", "route", "show", *selector).strip():
-        yield _command(run, f"routes into {subnet}, proto {protocol}", "ip", "route", "flush", *selector)
+    """Yield the removal of the routes that use no interface of a pod network.
+
+    The others end with their interface, or belong to the network that stays. Calico's have the protocol ``boot``, too.
+    """
+    shown = json.loads(output_of(run, "ip", "-json", "route", "show", "root", subnet, "proto", protocol) or "[]")
+    targets = [route["dst"] for route in shown if not leftovers.links([route.get("dev", "")])]
+    if targets:
+        commands = "".join(f"route delete {target} proto {protocol}\n" for target in targets)
+        yield _command(run, f"routes into {subnet}, proto {protocol}", "ip", "-batch", "-", data=commands)
 
 
 def ip_in_ip(run: Runner) -> Iterator[Change]:
@@ -92,8 +98,8 @@ def _routing_rules(run: Runner) -> Iterator[Change]:
             yield _command(run, f"routing table {table}", "ip", "route", "flush", "table", table)
 
 
-def _command(run: Runner, subject: str, *argv: str) -> Change:
+def _command(run: Runner, subject: str, *argv: str, data: str | None = None) -> Change:
     def apply() -> None:
-        output_of(run, *argv)
+        output_of(run, *argv, data=data)
 
     return Change(subject, "there", "removed", apply)

@@ -136,7 +136,7 @@ def finish(module: AnsibleModule, change: NetworkChange, side: str) -> list[Chan
         leaving = change.side(other(side)).name
         for obstacle in cilium_bpf.not_removable(run) if leaving == descriptions.CILIUM.name else ():
             module.warn(obstacle)
-        done = single_removal.remove(run, leaving, change.subnet)
+        done = single_removal.remove(run, leaving, change.subnet_of(other(side)))
     elif side == NEXT:
         done = applied([*single_removal.routes(run, "bird", change.subnet), *single_removal.ip_in_ip(run)])
     return done + applied(node_side.removal())

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks.change import (
     CODE,
@@ -15,6 +17,8 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._networks.change import
     Side,
 )
 
+from . import subnets
+
 POSSIBLE = "bridge or Flannel to Calico or Cilium, Calico to Cilium, or Calico's ipip or bgp to vxlan"
 _NEXT_NETWORKS = {"bridge": ("calico", "cilium"), "flannel": ("calico", "cilium"), "calico": ("cilium",)}
 
@@ -24,6 +28,14 @@ def is_possible(running: str, wanted: str, running_mode: str = "", wanted_mode: 
     if running == wanted:
         return running_mode in ("ipip", "bgp") and wanted_mode == "vxlan"
     return wanted in _NEXT_NETWORKS.get(running, ())
+
+
+def is_enlarged(running: str | None, wanted: Sequence[subnets.Network]) -> bool:
+    """Return whether the wanted pod subnet is a larger one around the running one, which only a change can bring."""
+    if not running or "," in running or len(wanted) != 1:
+        return False
+    (present,) = subnets.parse(running)
+    return subnets.overlap(present, wanted[0]) and wanted[0].prefixlen < present.prefixlen
 
 
 def side_for(change: NetworkChange, network: str, mode: str) -> str:

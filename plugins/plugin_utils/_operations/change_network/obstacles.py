@@ -5,15 +5,23 @@
 
 from __future__ import annotations
 
+import ipaddress
 from collections.abc import Iterator
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import IGNORED_BY
-from ansible_collections.kubeadm.ha.plugins.module_utils._networks.change import CODE, NEXT, NetworkChange, other
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks.change import (
+    CODE,
+    NEXT,
+    NetworkChange,
+    other,
+    without,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 
 from ..._frame.rolling import Rolling
 from ..._health.finding import State
+from ..._input import subnets
 from ..._input.pod_network import CALICO
 from ..._state.findings import FAIL, Finding, each
 from ..._subjects import pools
@@ -49,8 +57,18 @@ def of_hosts(request: Request, made: Rolling, change: NetworkChange) -> Iterator
         machine = {**node.machine, "blocked": ()} if is_opened else node.machine
         needed = firewalls.of_next_network(change.next.ports, is_calico=change.next.name == CALICO)
         yield from each(FAIL, firewalls.check(host, machine, needed, "all nodes"))
+    yield from each(FAIL, _in_second_subnet(request.state, change))
     if change.next.name == CALICO and not change.changes_mode:
         yield from calico_releases.check(rollout.calico_release(request.network.objects), "", {}, nodes)
+
+
+def _in_second_subnet(state: State, change: NetworkChange) -> Iterator[Problem]:
+    """Find the networks of hosts in the addresses that pods have not had so far."""
+    added = [ipaddress.ip_network(part) for part in without(change.subnet, [change.former_subnet])]
+    for host, observation in state.answered.items():
+        yield from subnets.check_endpoint(state.wanted.endpoint, observation.endpoint_addresses, added, ())
+        errors, _warnings = subnets.check_host(host, observation.machine.get("networks") or (), added, ())
+        yield from errors
 
 
 def consequences(change: NetworkChange, target: str, shown: ClusterNetwork) -> list[str]:

@@ -32,8 +32,11 @@ from ..._frame import drain_order, rolling
 from ..._frame.plan import Plan, Step
 from ..._input.pod_network import BRIDGE, CALICO
 from ..._state import conflicts, in_force
+from ..._state.observation import Observation
 from ..._subjects import pools
 from ..._subjects.charts import chart_steps
+from ..._subjects.control_plane import settings
+from ..._subjects.control_plane.changed_settings.yaml_text import config_map
 from ..._subjects.hosts import open_firewalls
 from . import obstacles, sides
 from .request import ClusterNetwork, Request
@@ -121,6 +124,10 @@ def _installs(move: Move) -> bool:
     return move.target == NEXT and bool(move.change and not move.change.leaving)
 
 
+def _enlarges(move: Move) -> bool:
+    return move.target == NEXT and bool(move.change and move.change.subnet != move.change.former_subnet)
+
+
 def _order_nodes(request: Request, move: Move, change: NetworkChange, shown: ClusterNetwork) -> None:
     """Choose the nodes of this run, and check that they can be drained."""
     state = request.state
@@ -170,6 +177,9 @@ def _steps(request: Request, move: Move, change: NetworkChange) -> Iterator[Step
             yield from (Step(f"delete {name}", [CLUSTER]) for name in move.lost)
         if move.target == NEXT and (change.changes_mode or staying.release):
             yield Step(f"restart the agents of {staying.title} with their final settings", [CLUSTER])
+        if _enlarges(move):
+            restarts = f"restart the controller managers and kube-proxy with the pod subnet {change.subnet}"
+            yield Step(restarts, sorted(request.state.wanted.control_plane), "change_network_subnet", CLUSTER)
         if closed := [port for port in leaving.ports if port not in staying.ports]:
             yield Step(f"close the firewall for {', '.join(closed)}", [host for host in nodes if host in firewalls])
     yield Step("", [move.api_host], "change_network_verify")
@@ -184,6 +194,7 @@ def _firewalls(request: Request, move: Move, change: NetworkChange) -> dict[str,
         if open_firewalls.is_managed(wanted, host, state.answered[host]):
             final = open_firewalls.request_of(wanted, state.seen, host, state.answered[host])
             both = open_firewalls.with_ports(final, ports, has_bridge=change.former.name == BRIDGE)
+            both = replace(both, subnets=list(dict.fromkeys([*both.subnets, change.subnet])))
             options[host] = {"both": {**asdict(both), "required": []}, "final": {**asdict(final), "required": []}}
     return options
 
@@ -235,6 +246,7 @@ def _values(request: Request, move: Move) -> dict[str, Any]:
         "images": move.images,
         "firewalls": _firewalls(request, move, change),
         "installation": _installation(request, change) if move.target == NEXT else {},
+        "settings": _with_subnet(state.answered[move.api_host], change.subnet) if _enlarges(move) else {},
         "uninstall": {"namespace": namespace, "name": name, "force": True} if name else {},
         "summary": _summary(move, staying, leaving),
     }
@@ -277,9 +289,21 @@ def _installation(request: Request, change: NetworkChange) -> dict[str, Any]:
     return {"beside": {"chart": beside}, "final": {"chart": final, "manifests": {"is_chart": True}}}
 
 
+def _with_subnet(cluster: Observation, subnet: str) -> dict[str, Any]:
+    """Return the configurations of kubeadm and of kube-proxy with this pod subnet."""
+    of_kubeadm, of_proxy = (settings.load(cluster.settings.get(name, "")) for name in ("cluster", "kube_proxy"))
+    of_kubeadm = settings.combined(of_kubeadm, {"networking": {"podSubnet": subnet}})
+    return {
+        "cluster": of_kubeadm,
+        "record": config_map(settings.KUBEADM_CONFIG, "ClusterConfiguration", of_kubeadm),
+        "kube_proxy": settings.dump({**of_proxy, "clusterCIDR": subnet}) if of_proxy else "",
+    }
+
+
 def _summary(move: Move, staying: Side, leaving: Side) -> str:
     if move.ends:
-        return f"All nodes use {staying.title}, and {leaving.title} is removed."
+        for_hosts = " Run site.yml, which gives the hosts' proxy settings the new subnet." if _enlarges(move) else ""
+        return f"All nodes use {staying.title}, and {leaving.title} is removed.{for_hosts}"
     done = len(move.names) - len(move.order.later)
     policies = " Until then, the NetworkPolicy objects do not apply." if move.suspends else ""
     return (

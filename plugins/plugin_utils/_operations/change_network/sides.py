@@ -40,14 +40,20 @@ def decide(request: Request, cluster: Observation, shown: ClusterNetwork) -> tup
         Refusal: there is no way from the cluster's network to that of the inventory.
     """
     wanted = request.state.wanted
-    refuse(subnets.check_fixed({constants.POD_SUBNET: wanted.pods}, cluster.subnets))
     if shown.record:
         return _continued(request, NetworkChange.of(shown.record))
     former = _running(cluster, shown)
-    if former.name == wanted.network and wanted.needs.calico_mode in ("", former.mode):
+    has_network = former.name == wanted.network and wanted.needs.calico_mode in ("", former.mode)
+    if has_network or not network_moves.is_enlarged(cluster.subnets.get(constants.POD_SUBNET), wanted.pods):
+        refuse(subnets.check_fixed({constants.POD_SUBNET: wanted.pods}, cluster.subnets))
+    if has_network:
         return None
     refuse(list(_unsupported(request, former, cluster, shown)))
     return _new(request, former, cluster, shown), NEXT
+
+
+def _running_subnet(request: Request, cluster: Observation) -> str:
+    return cluster.subnets.get(constants.POD_SUBNET) or str(request.state.wanted.pods[0])
 
 
 def _running(cluster: Observation, shown: ClusterNetwork) -> Side:
@@ -69,6 +75,12 @@ def _continued(request: Request, change: NetworkChange) -> tuple[NetworkChange, 
     target = network_moves.side_for(change, wanted.network, wanted.needs.calico_mode)
     if not target or target == change.leaving:
         raise Refusal([network_moves.other_target(change, wanted.network, wanted.needs.calico_mode)])
+    if ",".join(map(str, wanted.pods)) != change.subnet_of(target):
+        found, expected = (
+            ",".join(map(str, wanted.pods)),
+            f"{change.subnet_of(target)}, for {change.side(target).title}",
+        )
+        raise Refusal([Problem(CLUSTER, constants.POD_SUBNET, found, expected, "Correct it.", "FixedSetting")])
     if target == FORMER or change.changes_mode:
         return change, target
     refuse(list(_unsupported_target(request)))
@@ -122,7 +134,7 @@ def _unsupported_target(request: Request) -> Iterable[Problem]:
 
 
 def _unsupported_mode(request: Request, cluster: Observation, shown: ClusterNetwork) -> Iterable[Problem]:
-    subnet = str(request.state.wanted.pods[0])
+    subnet = _running_subnet(request, cluster)
     own = [pool for pool in shown.calico_pools if not pool["spec"].get("disabled")]
     if [pool["spec"]["cidr"] for pool in own] != [subnet]:
         found, action = some([pool["spec"]["cidr"] for pool in own]), "Change the mode of your own pools yourself."
@@ -149,6 +161,7 @@ def _new(request: Request, former: Side, cluster: Observation, shown: ClusterNet
     change = NetworkChange(
         former=former,
         next=Side(wanted.network, mode, _objects_of_manifests(request), ports=_ports(wanted.network, mode)),
+        former_subnet=_running_subnet(request, cluster),
         subnet=subnet,
         ranges=free_ranges(subnet, used, prefix, len(cluster.nodes)),
     )
@@ -179,7 +192,11 @@ def free_ranges(subnet: str, used: Iterable[str], prefix: int, nodes: int) -> li
     available = sum(2 ** (prefix - part.prefixlen) for part in unused)
     if available < nodes:
         found, expected = f"{available} unused ranges of the size /{prefix} in {subnet}", f"{nodes}, one for each node"
-        action = "Both networks need addresses on each node until the end. Remove nodes for the time of the change."
+        larger = ipaddress.IPv4Network(subnet).supernet()
+        action = (
+            f"The next network needs a second subnet. If nothing else uses {without(str(larger), [subnet])[0]}, "
+            f"set {constants.POD_SUBNET} to {larger}, and run the same command again."
+        )
         raise Refusal([Problem(CLUSTER, constants.POD_SUBNET, found, expected, action, "SubnetSize")])
     count = max(nodes, min(2 * nodes, available // 2))
     from_the_end = (chunk for part in reversed(unused) for chunk in reversed(list(part.subnets(new_prefix=prefix))))

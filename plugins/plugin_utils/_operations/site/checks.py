@@ -30,7 +30,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pk
 from ..._health import checks as health
 from ..._health import drift, restarts
 from ..._health.finding import State
-from ..._input import calico, installation, pod_network, runtimes, schedules, subnets, variables
+from ..._input import calico, installation, network_moves, pod_network, runtimes, schedules, subnets, variables
 from ..._input.profile_parts import ENCRYPTION
 from ..._input.wanted import Wanted
 from ..._state import conflicts, etcd_views, node_registration, split_brain
@@ -164,6 +164,9 @@ def _recorded_etcd(run: Run) -> ErrorsAndWarnings:
 
 def _recorded_subnets(run: Run) -> ErrorsAndWarnings:
     wanted = {constants.POD_SUBNET: run.wanted.pods, constants.SERVICE_SUBNET: run.wanted.services}
+    is_changing = network_change(run.source) or any(_recorded_network(run)[0])
+    if is_changing and network_moves.is_enlarged(run.source.subnets.get(constants.POD_SUBNET), run.wanted.pods):
+        del wanted[constants.POD_SUBNET]  # change_network.yml brings it
     return subnets.check_fixed(wanted, run.source.subnets), []
 
 

@@ -36,7 +36,8 @@ NETWORKS = {
     ),
     "cluster_pod_subnet": Variable(
         str,
-        "The subnet of pods (*fixed*). For dual stack, one of IPv4 and one of IPv6 with a comma.",
+        "The subnet of pods (*fixed*). For dual stack, one of IPv4 and one of IPv6 with a comma. Only a [change of "
+        "the network](operations/change_network.md#a-second-subnet) can enlarge it.",
         default="10.244.0.0/16",
         shared=True,
     ),

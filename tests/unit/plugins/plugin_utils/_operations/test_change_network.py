@@ -58,11 +58,12 @@ def asked(running, wanted, *, shown=None, moved=(), nodes=None, machine=None, po
     record |= {"pool_modes": [running_mode], "release": "v3.31.7"} if running_mode else {}
     members = (Member("cp1", "cp1", (), ("https://cp1:2379",), False, healthy=True),)
     of_api = {"api_answers": True, "nodes": known, "members": members, "network": record, "ca": CLUSTER_ID * 5}
+    of_api["subnets"] = {"cluster_pod_subnet": more.pop("running_pods", pods)}
 
     def observe(host):
         files = [FILES.get(name, "05-cilium.conflist"), *([node_side.FILES[NEXT]] if host in moved else [])]
         own = {"has_run": True, "endpoint_answers": True, "machine": {"cni": sorted(files), **(machine or {})}}
-        return Observation(host, host, endpoint_addresses=("vip",), **own, **(of_api if host == "cp1" else {}))
+        return Observation(host, host, endpoint_addresses=("192.0.2.10",), **own, **(of_api if host == "cp1" else {}))
 
     state = State(
         Wanted(
@@ -190,6 +191,28 @@ def test_network_that_is_being_removed_or_a_third_one_is_refused(leaving, wanted
     assert refusals("bridge", wanted, shown={"record": begun(leaving=leaving)}) == [
         ("cluster_network", "NetworkChange")
     ]
+
+
+def test_plan_asks_for_a_second_subnet_and_gives_it_to_kubeadm_at_the_end():
+    (problem,) = planned("bridge", "cilium", pods="10.244.0.0/22").refusals
+    assert "uses 10.244.4.0/22, set cluster_pod_subnet to 10.244.0.0/21" in problem.action
+    larger = {"pods": "10.244.0.0/21", "running_pods": "10.244.0.0/22"}
+    made = planned("bridge", "cilium", **larger)
+    assert made.values["change"]["ranges"] == ["10.244.5.0/24", "10.244.6.0/23"]
+    assert made.values["settings"]["cluster"] == {"networking": {"podSubnet": "10.244.0.0/21"}}
+    assert "change_network_subnet" in made.groups["cp1"]
+
+    back = {"shown": {"record": made.values["change"]}, "running_pods": "10.244.0.0/22"}
+    assert refusals("bridge", "bridge", pods="10.244.0.0/21", **back) == [("cluster_pod_subnet", "FixedSetting")]
+    assert planned("bridge", "bridge", pods="10.244.0.0/22", **back).values["settings"] == {}
+
+    of_host = {"networks": [{"kind": "address", "network": "10.244.4.0/24", "device": "eth1", "protocol": ""}]}
+    assert {code for _subject, code in refusals("bridge", "cilium", machine=of_host, **larger)} == {"SubnetOverlap"}
+
+
+@pytest.mark.parametrize(("wanted", "pods"), [("cilium", "10.245.0.0/16"), ("bridge", "10.244.0.0/15")])
+def test_subnet_changes_in_no_other_way(wanted, pods):
+    assert refusals("bridge", wanted, pods=pods, running_pods=SUBNET) == [("cluster_pod_subnet", "FixedSetting")]
 
 
 def test_policies_need_consent_once():
