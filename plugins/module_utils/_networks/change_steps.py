@@ -153,8 +153,9 @@ class Steps:
         working = set()
         for daemon_set in self._api.each(f"/apis/apps/v1/daemonsets?fieldSelector=metadata.name={name}"):
             generation = daemon_set["metadata"]["annotations"]["deprecated.daemonset.template.generation"]
+            keeps_pods = daemon_set["spec"]["updateStrategy"]["type"] == "OnDelete"
             for pod in self._pods_of([name], daemon_set["metadata"]["namespace"]):
-                is_current = pod["metadata"]["labels"].get("pod-template-generation") == generation
+                is_current = keeps_pods or pod["metadata"]["labels"].get("pod-template-generation") == generation
                 if is_current and pods.is_active(pod) and is_ready(pod):
                     working.add(pod["spec"]["nodeName"])
         return sorted({node["metadata"]["name"] for node in self._api.nodes()} - working)

@@ -77,7 +77,7 @@ def consequences(change: NetworkChange, target: str, shown: ClusterNetwork) -> l
         # Calico keeps them all. Only its sessions with routers end.
         own = shown.own_objects.get(CALICO, ())
         return [name for name in own if name.startswith("BGPPeer ") and target == NEXT]
-    suspended = [SUSPENDED] if shown.policies and target == NEXT else []
+    suspended = [SUSPENDED] if shown.policies and not change.leaving else []
     return [*suspended, *shown.own_objects.get(change.side(other(target)).name, ())]
 
 

@@ -161,12 +161,12 @@ def _steps(request: Request, move: Move, change: NetworkChange) -> Iterator[Step
     if not change.leaving:
         cni_files = Writes(folders={constants.CNI_CONFIGURATIONS: SMALL_FILES})
         yield Step("", nodes, "change_network_begin", writes=cni_files)
+        if move.suspends:
+            yield Step("suspend the NetworkPolicy objects until the change has ended", [CLUSTER])
     if _installs(move):
         opened = f"open the firewall for {', '.join(change.next.ports)}"
         yield Step(opened, [host for host in nodes if host in firewalls])
         yield Step("import the images of the pod network", sorted(move.images))
-        if move.suspends:
-            yield Step("suspend the NetworkPolicy objects until the change has ended", [CLUSTER])
         yield Step(f"run {staying.title} beside {leaving.title}", nodes, "change_network_install", CLUSTER)
     yield from rolling.repeated_hooks(move)
     yield from (Step(f"drain it, and move it to {staying.title}", [host]) for host in move.hosts)
@@ -286,7 +286,8 @@ def _installation(request: Request, change: NetworkChange) -> dict[str, Any]:
     }
     overrides = merge_hash(final["overrides"], beside_others)
     beside = {**final, "digest": _BESIDE_DIGEST + network.digest, "overrides": overrides}
-    return {"beside": {"chart": beside}, "final": {"chart": final, "manifests": {"is_chart": True}}}
+    # Helm's timeout would end the restart of many agents. The step after it waits as long as they go on.
+    return {"beside": {"chart": beside}, "final": {"chart": {**final, "wait": False}, "manifests": {"is_chart": True}}}
 
 
 def _with_subnet(cluster: Observation, subnet: str) -> dict[str, Any]:
