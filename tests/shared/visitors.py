@@ -28,6 +28,7 @@ def deploy():
         "name": "main",
         "image": IMAGE,
         "command": ["sh", "-c", "trap exit TERM; httpd -f -p 8080 -h /etc & wait"],
+        "resources": {"requests": {"cpu": "200m"}},  # the lab's hosts share few cores with the run
         "readinessProbe": {"tcpSocket": {"port": 8080}, "periodSeconds": 2, "timeoutSeconds": 5},
         "lifecycle": {"preStop": {"exec": {"command": ["sleep", "5"]}}},
     }

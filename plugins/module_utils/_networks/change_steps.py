@@ -100,8 +100,11 @@ class Steps:
         if network == descriptions.BRIDGE:
             for permission in bridge.OBJECTS:
                 self._api.delete(bridge.path(permission))
-        if network.bridges and self._leaving.release:
-            object_removal.delete(self._api, object_removal.of_enforcer(self._leaving.release.partition("/")[0]))
+        namespace = self._leaving.release.partition("/")[0]
+        if network.bridges and namespace:
+            object_removal.delete(self._api, object_removal.of_enforcer(namespace))
+        if network == descriptions.CILIUM:
+            object_removal.delete_leases(self._api, network, namespace)
         object_removal.delete_containers(self._api, network, names)
         object_removal.unmark_nodes(self._api, network)
 

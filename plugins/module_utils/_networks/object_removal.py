@@ -75,6 +75,14 @@ def delete_containers(api: KubeApi, network: Network, names: Collection[Name]) -
             api.delete(path)
 
 
+def delete_leases(api: KubeApi, network: Network, namespace: str) -> None:
+    """Delete the leases that the network's programs have created, such as that of Cilium's operator."""
+    path = f"/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases"
+    for lease in api.each(path):
+        if lease["metadata"]["name"].startswith(f"{network.name}-"):
+            api.delete(f"{path}/{lease['metadata']['name']}")
+
+
 def unmark_nodes(api: KubeApi, network: Network) -> None:
     """Remove the network's annotations and its condition from all nodes."""
     for node in api.nodes():
