@@ -25,6 +25,7 @@ minor_changes:
   - remove_node - ``remove_node_name`` takes several names, and the last key of etcd's CA moves to a host that stays.
   - The timer for certificates also renews those of etcd hosts, and makes up for a missed run after a boot.
   - kubeadm_join has the option ``rehearse``. held_packages and verified_binaries have ``download_to``.
+  - drain_plan - the time of the forecast grows linearly with the nodes. The option ``with_spare`` names nodes that will not return.
   - helm_release - with ``force``, it also uninstalls a pod network.
   - Plans no longer call Kubernetes 1.35 and 1.36 ``proven``, because upstream's programs of these versions are untested. Both stay accepted.
   - The manual has one page for each task, and a new one on giving access to colleagues. Update links to pages in ``docs/reference``.

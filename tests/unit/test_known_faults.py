@@ -28,6 +28,7 @@ NO_FAULTS = {
     "what one operation would destroy": "EndpointOnHost LastControlPlane LastKey StillAlive StillInCluster",
     "what a drain would do": "EvictionRefused GracePeriod Interruption LocalData UnmanagedPods WorkloadUnavailable",
     "what the next version or the next CA needs": "ChoiceNeeded EtcdVersion FormerCA KubesprayCoreDNS",
+    "what the next pod network needs": "SubnetSize",
 }
 OTHER_NAMES = {
     "ControlPlaneNodesReady": "NodeNotReady",

@@ -28,14 +28,13 @@ def load(path: Path) -> list[Task]:
 
 def matching(folder: Path, name: str) -> list[Path]:
     """The files that a name can mean. A template in it stands for any text."""
-    name = name.replace("{{ __drain_work }}", "../../_*/tasks/*_node.yml")
     name = re.sub(r"{{ __operation_plan.*?}}", "_*/tasks/plan.yml", name)
     found = sorted(folder.glob(re.sub(r"{{.*?}}", "*", name)))
     assert found, f"{folder}/{name}"
     return found
 
 
-def called(task: Task, folder: Path) -> Iterator[tuple[Task, Path]]:
+def called(task: Task, folder: Path, drain_work: str) -> Iterator[tuple[Task, Path]]:
     """What a play, a role, a block or a task runs directly, each with the folder of its file."""
     for key in ("roles", "pre_tasks", "tasks", "post_tasks", "handlers", "block", "rescue", "always"):
         yield from ((child, folder) for child in task.get(key, ()))
@@ -43,6 +42,7 @@ def called(task: Task, folder: Path) -> Iterator[tuple[Task, Path]]:
     for how in ("import", "include"):
         name = task.get(f"ansible.builtin.{how}_tasks")
         if name and "__hook_files" not in name and "__turn.hooks" not in name:  # those are the user's
+            name = name.replace("{{ __drain_work }}", drain_work)
             files += [path for path in matching(folder, name) if path.name != "main.yml"]
     role = task.get("ansible.builtin.import_role") or task.get("ansible.builtin.include_role") or {}
     if name := role.get("name") or task.get("role"):
@@ -62,7 +62,8 @@ def downloads(task: Task, folder: Path, callers: tuple[Task, ...] = ()) -> Itera
     )
     if installs or "packages" in (task.get("kubeadm.ha.node_info") or {}):
         yield chain
-    for child, its_folder in called(task, folder):
+    drain_work = "".join(one.get("vars", {}).get("__drain_work", "") for one in chain)
+    for child, its_folder in called(task, folder, drain_work):
         yield from downloads(child, its_folder, chain)
 
 

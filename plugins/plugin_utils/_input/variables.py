@@ -56,7 +56,7 @@ ROLES = (
     "etcd_",
 )
 """Prefixes of the variables of the roles that prepare hosts."""
-_PLAYBOOKS = ("reboot_", "recover_", "replace_", "upgrade_")
+_PLAYBOOKS = ("change_network_", "reboot_", "recover_", "replace_", "upgrade_")
 LATER_ROLES = (
     *("control_plane_init_", "control_plane_join_", "worker_join_", "node_labels_", "cluster_verify_"),
     *_PLAYBOOKS,
@@ -70,6 +70,7 @@ _OF_ONE_RUN = (
     *("recover_apply", "recover_confirm"),
     *("reboot_drain_timeout_seconds", "upgrade_drain_timeout_seconds"),
     *("replace_drain_timeout_seconds", "replace_timeout_seconds"),
+    *("change_network_confirm", "change_network_drain_timeout_seconds"),
 )
 # Variables with this prefix that users do not set: those of the plays, of the role cluster_verify, and of a run.
 _OTHERS = ("cluster_plan_", "cluster_verify_", "cluster_join_credentials", "cluster_join_failure")

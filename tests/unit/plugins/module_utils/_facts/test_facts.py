@@ -477,6 +477,8 @@ class FakeApi:
         self._objects = {
             constants.KUBEADM_CONFIG: data.get("kubeadm"),
             constants.NETWORK_RECORD: data.get("record"),
+            f"{constants.CONFIG_MAPS}/kubeadm-ha-network-change": None,
+            f"{constants.CONFIG_MAPS}/kubeadm-ha-cilium-values": None,
         }
 
     def find(self, path: str) -> dict[str, Any] | None:
