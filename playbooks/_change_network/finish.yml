@@ -34,6 +34,13 @@
       delegate_to: "{{ change_network_made.api_host }}"
       run_once: true
 
+    - name: Remove its interfaces before Cilium would take its MTU from them
+      kubeadm.ha.internal.node_network: &finish
+        step: finish
+        change: "{{ change_network_made.change }}"
+        side: "{{ change_network_made.target }}"
+      when: change_network_made.installation.final.chart is defined
+
     - name: Give the next network its final settings, and record it
       ansible.builtin.import_tasks: tasks/install.yml
       vars:
@@ -47,10 +54,7 @@
       run_once: true
 
     - name: Remove its interfaces, routes, rules and files
-      kubeadm.ha.internal.node_network:
-        step: finish
-        change: "{{ change_network_made.change }}"
-        side: "{{ change_network_made.target }}"
+      kubeadm.ha.internal.node_network: *finish
 
     - name: Let the host carry only the remaining network
       ansible.builtin.import_tasks: tasks/host.yml

@@ -559,6 +559,7 @@ def main() -> None:
     kind["networks"] = [] if found["kubeadm_files"] else machine.host_networks()
     kind["cilium_pins"] = 0 if found["kubeadm_files"] else len(cilium_bpf.pins())
     kind["bridge_subnets"] = machine.bridge_subnets(links)
+    kind["pod_mtu"] = machine.pod_mtu(links)
     kind["interface"] = node_address.name(links, address)
     kind["link"] = node_address.link(links, address)
     ports = {*constants.CONTROL_PLANE_PORTS, *constants.ETCD_PORTS, options["etcd_client_port"]}

@@ -164,16 +164,15 @@ def test_canary_and_a_killed_run_are_continued_and_taken_back(cluster, consent):
 
         cluster.choose(cluster.former)
         succeed(cluster.run("change_network"))
-    expect_short(gaps)
     cluster.expect_only(cluster.former, cluster.next)
     eventually(lambda: not cluster.admitted(), "the policy applies again")
     cluster.choose(cluster.next)
+    expect_short(gaps)
 
 
 def test_all_nodes_move_while_clients_go_on(cluster, consent):
     with clients() as gaps:
         succeed(cluster.run("change_network", **consent))
-    expect_short(gaps)
     if len({*cluster.subnets.values()}) > 1:
         succeed(cluster.run("site"))
         settings = cluster.kubectl("get pods,configmaps --namespace kube-system --output yaml")
@@ -188,6 +187,7 @@ def test_all_nodes_move_while_clients_go_on(cluster, consent):
     for name in cluster.nodes:
         url = f"http://{HOSTS[name].address}:{HOST_PORT}/hostname"
         assert subprocess.check_output(["curl", "--silent", "--max-time", "5", url], text=True).startswith("agent-")
+    expect_short(gaps)
 
 
 def test_cluster_is_upgraded_and_restored_afterwards(cluster):

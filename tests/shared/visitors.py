@@ -101,7 +101,10 @@ class Visitor:
             self.failed.append((time.strftime("%X"), address, repr(error)))
 
     def longest_gap(self, until):
-        return max(later - earlier for earlier, later in itertools.pairwise(sorted([*self.served, until])))
+        """Return its seconds, and the time of day at which it began."""
+        moments = itertools.pairwise(sorted([*self.served, until]))
+        seconds, began = max((later - earlier, earlier) for earlier, later in moments)
+        return seconds, time.strftime("%X", time.localtime(time.time() - time.monotonic() + began))
 
 
 @dataclass
@@ -123,10 +126,11 @@ def clients():
         yield gaps
         writer.goes_on()
         ended = time.monotonic()
-    gaps.api, gaps.application = writer.longest_gap, visitor.longest_gap(ended)
+    gaps.api = writer.longest_gap
+    gaps.application, began = visitor.longest_gap(ended)
     gaps.failed = len(visitor.failed)
     gaps.details = (
-        f"the API's gap began at {writer.gap_began}; {len(writer.written)} of {writer.started} writes; "
+        f"the gaps began at {writer.gap_began} and {began}; {len(writer.written)} of {writer.started} writes; "
         f"{len(visitor.served)} requests served, and {len(visitor.failed)} failed: "
         f"{[*collections.Counter(visitor.failed).items()][:100]}"
     )

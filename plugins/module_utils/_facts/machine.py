@@ -314,6 +314,13 @@ def bridge_subnets(links: list[dict[str, Any]]) -> list[str]:
     return [found["network"] for found in networks(json.dumps(bridges), "[]")]
 
 
+def pod_mtu(links: list[dict[str, Any]]) -> int:
+    """Return the smallest MTU of the interfaces of bridge, Flannel and Calico; 0 if the host has none of them."""
+    names = ("cni0", "flannel.", "cali", "vxlan.calico", "tunl0")
+    in_use = (link for link in links if link.get("ifname", "").startswith(names) and "UP" in link["flags"])
+    return min((link["mtu"] for link in in_use), default=0)
+
+
 def host_networks() -> list[dict[str, str]] | None:
     """See ``networks``; None if the program ip is missing or fails."""
     try:

@@ -44,6 +44,7 @@ from .request import ClusterNetwork, Request
 OPERATION = "change_network"
 _BESIDE_DIGEST = "beside-"
 """The digest of Cilium's release begins with this until it has its final values."""
+_TUNNEL_BYTES = 50
 
 
 @dataclass
@@ -278,16 +279,29 @@ def _installation(request: Request, change: NetworkChange) -> dict[str, Any]:
     step = chart_steps.Step(network.release, chart_steps.UPGRADE, "", network.digest)
     final = {**step.as_dict(change.cilium_values), "is_new_cluster": False}
     # Source: Cilium's guide "Migrating a cluster to Cilium".
-    beside_others = {
+    beside_others: dict[str, Any] = {
         "ipam": {"operator": {"clusterPoolIPv4PodCIDRList": change.ranges}},
         "cni": {"exclusive": False},
         "bpf": {"hostLegacyRouting": True},
         "operator": {"unmanagedPodWatcher": {"restart": False}},
     }
+    if not network.release.values.get("MTU"):
+        beside_others["MTU"] = _mtu_beside(request)
     overrides = merge_hash(final["overrides"], beside_others)
     beside = {**final, "digest": _BESIDE_DIGEST + network.digest, "overrides": overrides}
     # Helm's timeout would end the restart of many agents. The step after it waits as long as they go on.
     return {"beside": {"chart": beside}, "final": {"chart": {**final, "wait": False}, "manifests": {"is_chart": True}}}
+
+
+def _mtu_beside(request: Request) -> int:
+    """Return one MTU for Cilium on all nodes, with which its pods send no larger packets than the former ones.
+
+    By itself, each agent would take the former network's tunnel for a device of its host. That can differ by node.
+    """
+    nodes = [seen.machine for seen in request.state.answered.values() if seen.machine.get("cni")]
+    of_hosts = [node["link"]["mtu"] for node in nodes if node.get("link")]
+    of_pods = [node["pod_mtu"] + _TUNNEL_BYTES for node in nodes if node.get("pod_mtu")]
+    return int(min([*of_hosts, *of_pods], default=0))
 
 
 def _with_subnet(cluster: Observation, subnet: str) -> dict[str, Any]:

@@ -249,6 +249,14 @@ def test_firewall_has_the_ports_of_both_networks_until_the_end():
     assert tunnels == {"both": ["8472/udp", "8473/udp"], "final": ["8473/udp"]}
 
 
+@pytest.mark.parametrize(("of_pods", "mtu"), [(1410, 1460), (1450, 1500), (1500, 1500), (0, 1500)])
+def test_pods_of_cilium_send_no_larger_packets_than_the_former_ones(of_pods, mtu):
+    machine = {"link": {"mtu": 1500}, "pod_mtu": of_pods}
+    installation = planned("calico vxlan", "cilium", machine=machine).values["installation"]
+    assert installation["beside"]["chart"]["overrides"]["MTU"] == mtu
+    assert "MTU" not in installation["final"]["chart"]["overrides"]
+
+
 def test_cilium_keeps_its_addresses_and_its_port_in_later_runs():
     kept = planned("flannel", "cilium").values["change"]["cilium_values"]
 
