@@ -283,7 +283,8 @@ def _installation(request: Request, change: NetworkChange) -> dict[str, Any]:
         "ipam": {"operator": {"clusterPoolIPv4PodCIDRList": change.ranges}},
         "cni": {"exclusive": False},
         "bpf": {"hostLegacyRouting": True},
-        "operator": {"unmanagedPodWatcher": {"restart": False}},
+        # A node whose agent fails still has the former network, so it needs no taint.
+        "operator": {"unmanagedPodWatcher": {"restart": False}, "setNodeTaints": False},
     }
     if not network.release.values.get("MTU"):
         beside_others["MTU"] = _mtu_beside(request)
