@@ -269,9 +269,14 @@ def _cilium_defaults(values: Mapping[str, Any]) -> dict[str, Any]:
 
     Envoy keeps the xDS mode ``split``, which is the only one before 1.20. In the chart's default mode ``ads``, the
     agent of 1.20.0 and Envoy can loop without end. Source: cilium/cilium#47624.
+
+    The agent's first container marks its requests for a host firewall, and Cilium's rules then keep kube-proxy from
+    masquerading them. So the agent could not restart on a host whose default route is in another network.
     """
     envoy = {"rollOutPods": True, "xdsMode": "split"}
-    common = {"rollOutCiliumPods": True, "operator": {"rollOutPods": True}, "envoy": envoy}
+    common: dict[str, Any] = {"rollOutCiliumPods": True, "operator": {"rollOutPods": True}, "envoy": envoy}
+    if not find(values, "hostFirewall.enabled"):
+        common["extraEnv"] = [{"name": "CILIUM_ENABLE_K8S_HOST_FIREWALL_BYPASS", "value": "false"}]
     host_port_settings = (
         "kubeProxyReplacement",
         "cni.chainingTarget",

@@ -233,6 +233,13 @@ def test_health_reports_releases(revisions, statuses):
     assert [one.status for one in health.releases(state)] == statuses
 
 
+def test_first_container_of_cilium_marks_no_requests_and_users_keep_their_environment():
+    own = {"name": "OWN", "value": "1"}
+    release = releases(**ALL | {"cluster_charts": [{"name": "cilium", "values": {"extraEnv": [own]}}]})["cilium"]
+    unmarked = {"name": "CILIUM_ENABLE_K8S_HOST_FIREWALL_BYPASS", "value": "false"}
+    assert json.loads(release.for_helm)["extraEnv"] == [unmarked, own]
+
+
 def test_cilium_restarts_its_pods_and_maps_ports_from_its_next_change_on():
     release = releases(**ALL)["cilium"]
     values = json.loads(release.for_helm)
