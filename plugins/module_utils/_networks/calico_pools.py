@@ -8,15 +8,16 @@ from __future__ import annotations
 import re
 
 from .._common.https_json import Document
-from .change import FORMER, NEXT, NetworkChange, other, temporary
+from .change import FORMER, NEXT, NetworkChange, temporary, without
 
 API = "crd.projectcalico.org/v1"
 POOLS, RESERVATIONS, BLOCKS = (f"/apis/{API}/{kind}" for kind in ("ippools", "ipreservations", "ipamblocks"))
 
 
 def reservation(change: NetworkChange, side: str) -> Document:
-    """Return the object that keeps the Calico of this side away from the addresses of the other network."""
-    return temporary(API, "IPReservation", "kubeadm-ha-other-network", {"reservedCIDRs": change.ranges_of(other(side))})
+    """Return the object that keeps the Calico of this side in its own ranges, which tell its pods from the others."""
+    reserved = without(change.subnet, change.ranges_of(side))
+    return temporary(API, "IPReservation", "kubeadm-ha-other-network", {"reservedCIDRs": reserved})
 
 
 def parts(change: NetworkChange, side: str) -> list[Document]:

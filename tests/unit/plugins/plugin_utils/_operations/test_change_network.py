@@ -286,6 +286,13 @@ def test_each_node_gets_a_range_that_the_former_network_does_not_use(blocks, nod
     assert sum(part.num_addresses for part in ranges + rest) == subnet.num_addresses
 
 
+def test_calico_gives_out_no_other_address_of_a_second_subnet():
+    values = planned("bridge", "calico vxlan", pods="10.244.0.0/20", running_pods="10.244.0.0/22").values
+    (reservation,) = values["installation"]["beside"]["manifests"]["instead_of_record"]
+    parts = [*reservation["spec"]["reservedCIDRs"], *values["change"]["ranges"]]
+    assert [*map(str, ipaddress.collapse_addresses(map(ipaddress.ip_network, parts)))] == ["10.244.0.0/20"]
+
+
 def test_pools_of_calico_keep_their_settings_and_differ_only_in_the_mode():
     change = NetworkChange.of(begun("calico ipip"))
     assert calico_pools.whole(change, FORMER)["spec"] == POOL["spec"]
