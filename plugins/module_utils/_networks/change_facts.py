@@ -26,6 +26,7 @@ def observe(api: KubeApi) -> Document:
         "nodes_with_pods": nodes_with_pods(api, NetworkChange.of(record)) if record else {},
         "policies": policy_suspension.policies(api),
         "own_objects": {network.name: policy_suspension.own_objects(api, network) for network in descriptions.ALL},
+        "not_suspendable": policy_suspension.not_suspendable(api),
         "enforcer_release": _release_of(enforcer),
         "calico_blocks": [block["spec"]["cidr"] for block in api.each(calico_pools.BLOCKS)],
         "calico_pools": [

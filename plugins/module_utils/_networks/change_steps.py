@@ -42,8 +42,8 @@ class Steps:
             self._apply(calico_pools.parts(change, FORMER))
             api.delete(f"{calico_pools.POOLS}/{change.pool['name']}")
             return
-        has_calico_policies = bool(policy_suspension.own_objects(api, descriptions.CALICO))
-        self._apply(policy_suspension.allowing_all(policy_suspension.policies(api), in_calico=has_calico_policies))
+        of_calico = policy_suspension.of_calico(policy_suspension.own_objects(api, descriptions.CALICO))
+        self._apply(policy_suspension.allowing_all(policy_suspension.policies(api), in_calico=bool(of_calico)))
         if change.former.name == descriptions.CALICO.name:
             self._apply([calico_pools.reservation(change, FORMER)])
 
@@ -75,12 +75,13 @@ class Steps:
     def commit(self) -> None:
         """Give the way back up, unless a pod still uses the network that leaves."""
         side = other(self._target)
-        self._await(
-            f"pod network {self._leaving.title}",
-            "pods that still use it on",
-            lambda: change_facts.nodes_with_pods(self._api, self._change)[side],
-        )
-        write(self._api, replace(self._change, leaving=side))
+        if not self._change.leaving:  # afterwards, the remaining network gives out addresses of both sides
+            self._await(
+                f"pod network {self._leaving.title}",
+                "pods that still use it on",
+                lambda: change_facts.nodes_with_pods(self._api, self._change)[side],
+            )
+            write(self._api, replace(self._change, leaving=side))
         if self._target == NEXT:
             records.write(self._api, CILIUM_VALUES, self._change.cilium_values)
 

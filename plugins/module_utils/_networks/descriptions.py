@@ -104,6 +104,13 @@ CALICO = Network(
     own_kinds=(
         ("GlobalNetworkPolicy", "crd.projectcalico.org/v1/globalnetworkpolicies"),
         ("NetworkPolicy.crd.projectcalico.org", "crd.projectcalico.org/v1/networkpolicies"),
+        ("StagedGlobalNetworkPolicy", "crd.projectcalico.org/v1/stagedglobalnetworkpolicies"),
+        ("StagedNetworkPolicy", "crd.projectcalico.org/v1/stagednetworkpolicies"),
+        ("StagedKubernetesNetworkPolicy", "crd.projectcalico.org/v1/stagedkubernetesnetworkpolicies"),
+        ("GlobalNetworkSet", "crd.projectcalico.org/v1/globalnetworksets"),
+        ("NetworkSet", "crd.projectcalico.org/v1/networksets"),
+        ("BGPConfiguration", "crd.projectcalico.org/v1/bgpconfigurations"),
+        ("BGPFilter", "crd.projectcalico.org/v1/bgpfilters"),
         ("HostEndpoint", "crd.projectcalico.org/v1/hostendpoints"),
         ("BGPPeer", "crd.projectcalico.org/v1/bgppeers"),
         ("AdminNetworkPolicy", "policy.networking.k8s.io/v1alpha1/adminnetworkpolicies"),

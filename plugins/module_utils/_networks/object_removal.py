@@ -12,7 +12,7 @@ from .._common.https_json import Document
 from .._kubernetes import network_policies
 from .._kubernetes.client import KubeApi
 from .._kubernetes.discovery import Discovery
-from .descriptions import Network
+from .descriptions import CILIUM, Network
 
 _DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 _BINDING, _DEFINITION, _NAMESPACE = "ClusterRoleBinding", "CustomResourceDefinition", "Namespace"
@@ -67,7 +67,8 @@ def delete_containers(api: KubeApi, network: Network, names: Collection[Name]) -
     for definition in api.each(_DEFINITIONS):
         name, group = definition["metadata"]["name"], definition["spec"]["group"]
         is_standard_policy = name in installed and group == "policy.networking.k8s.io"
-        if group == network.api_group or is_standard_policy:
+        is_of_tetragon = group == CILIUM.api_group and not name.startswith(CILIUM.name)
+        if (group == network.api_group and not is_of_tetragon) or is_standard_policy:
             api.delete(f"{_DEFINITIONS}/{name}")
     for namespace in (name.name for name in names if name.kind == _NAMESPACE and name.name != "kube-system"):
         path = f"/api/v1/namespaces/{namespace}"

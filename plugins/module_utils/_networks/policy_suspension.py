@@ -18,6 +18,7 @@ from .change import LABEL, temporary
 
 CALICO_POLICIES = f"/apis/{calico_pools.API}/globalnetworkpolicies"
 _NAME = "kubeadm-ha-network-change"
+_CALICO_KINDS = ("GlobalNetworkPolicy ", "NetworkPolicy.crd.projectcalico.org ")
 _OF_USERS = f"labelSelector=!{LABEL}"
 
 
@@ -28,11 +29,30 @@ def policies(api: KubeApi) -> list[str]:
 
 def own_objects(api: KubeApi, network: descriptions.Network) -> list[str]:
     """Return the users' objects of those kinds that only this network implements."""
-    return sorted(
-        f"{kind} {'/'.join(filter(None, (metadata.get('namespace'), metadata['name'])))}"
-        for kind, path in network.own_kinds
-        for metadata in (entry["metadata"] for entry in api.each(f"/apis/{path}?{_OF_USERS}"))
-    )
+    return sorted(name for name, _spec in _own(api, network))
+
+
+def _own(api: KubeApi, network: descriptions.Network) -> Iterator[tuple[str, Document]]:
+    for kind, path in network.own_kinds:
+        for entry in api.each(f"/apis/{path}?{_OF_USERS}"):
+            place = filter(None, (entry["metadata"].get("namespace"), entry["metadata"]["name"]))
+            yield f"{kind} {'/'.join(place)}", entry.get("spec", {})
+
+
+def of_calico(names: Iterable[str]) -> list[str]:
+    """Return those of Calico's ``own_objects`` that ``allowing_all`` suspends."""
+    return [name for name in names if name.startswith(_CALICO_KINDS)]
+
+
+def not_suspendable(api: KubeApi) -> list[str]:
+    """Return the policies that Calico would evaluate before the one that allows everything."""
+    return sorted(name for name, spec in _own(api, descriptions.CALICO) if comes_first(name, spec))
+
+
+def comes_first(name: str, spec: Document) -> bool:
+    if name.startswith(_CALICO_KINDS):
+        return bool(spec.get("tier", "default") != "default" or spec.get("order", 1) <= 0)
+    return name.startswith("AdminNetworkPolicy ") or spec.get("tier") == "Admin"
 
 
 def allowing_all(names: Iterable[str], *, in_calico: bool) -> Iterator[Document]:

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.network_policies import IGNORED_BY
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import policy_suspension
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks.change import (
     CODE,
     NEXT,
@@ -71,14 +72,28 @@ def _in_second_subnet(state: State, change: NetworkChange) -> Iterator[Problem]:
         yield from errors
 
 
+def suspended(change: NetworkChange, shown: ClusterNetwork) -> list[str]:
+    """Return the policies that do not apply until the change has ended."""
+    of_calico = policy_suspension.of_calico(shown.own_objects.get(CALICO, ()))
+    return [] if change.changes_mode else [*shown.policies, *of_calico]
+
+
+def lasting_policies(change: NetworkChange, shown: ClusterNetwork) -> Iterator[Problem]:
+    """Find the policies that the run cannot suspend. Calico would drop the packets of the other network's pods."""
+    if shown.not_suspendable and not change.changes_mode:
+        found = f"{some(shown.not_suspendable)}, which the run cannot suspend"
+        action = "Keep a copy, and delete them. Calico's own kinds can also get the tier default and an order above 0."
+        yield Problem(CLUSTER, "policies of Calico", found, "none that come before all others", action, CODE)
+
+
 def consequences(change: NetworkChange, target: str, shown: ClusterNetwork) -> list[str]:
     """Return what the user has to accept for the cluster's policies."""
     if change.changes_mode:
         # Calico keeps them all. Only its sessions with routers end.
         own = shown.own_objects.get(CALICO, ())
         return [name for name in own if name.startswith("BGPPeer ") and target == NEXT]
-    suspended = [SUSPENDED] if shown.policies and not change.leaving else []
-    return [*suspended, *shown.own_objects.get(change.side(other(target)).name, ())]
+    suspension = [SUSPENDED] if suspended(change, shown) and not change.leaving else []
+    return [*suspension, *shown.own_objects.get(change.side(other(target)).name, ())]
 
 
 def without_consent(
@@ -94,7 +109,7 @@ def without_consent(
         return
     consent = f"To accept this, add -e change_network_confirm={cluster_id}."
     if SUSPENDED in unconfirmed:
-        found = f"{some(shown.policies)}, which block no traffic until the change has ended"
+        found = f"{some(suspended(change, shown))}, which block no traffic until the change has ended"
         if change.former.name in IGNORED_BY and not change.former.release:
             found = f"{some(shown.policies)}, which have had no effect so far, and could cut traffic afterwards"
         yield Problem(CLUSTER, SUSPENDED, found, "your consent", consent, "Confirmation")

@@ -110,10 +110,11 @@ def decide(request: Request) -> Move:
     move.refusals += obstacles.without_consent(request, move, change, move.target, shown)
     accepted = obstacles.consequences(change, move.target, shown)
     move.lost = [name for name in accepted if name != obstacles.SUSPENDED]
-    move.suspends = bool(shown.policies) and not change.changes_mode
+    move.suspends = bool(obstacles.suspended(change, shown))
     move.change = replace(change, confirmed=sorted({*change.confirmed, *accepted}))
     _order_nodes(request, move, change, shown)
     if _installs(move):
+        move.refusals += obstacles.lasting_policies(change, shown)
         move.add(obstacles.of_hosts(request, move, change), state.wanted.needs)
         content = request.read_images()
         move.refusals += content.errors
@@ -142,7 +143,10 @@ def _order_nodes(request: Request, move: Move, change: NetworkChange, shown: Clu
     kinds = drain_order.WORKERS_FIRST if move.target == NEXT else drain_order.KINDS
     rolling.take_turns(move, state, due, request.batch, request.max_nodes, kinds=kinds)
     move.hosts = move.order.hosts()
-    move.ends = not (request.max_nodes and move.hosts)
+    move.ends = not request.max_nodes or bool(change.leaving)
+    # A half-moved node stays cordoned until its turn, which has the probe between the networks.
+    for host in (*move.hosts, *move.order.later):
+        move.order.resumed.pop(host, None)
     drained = {move.names[host] for host in move.hosts}
     rolling.check_budgets(move, state.api, drained, state.wanted.needs)
     rolling.look_first(move, state, (), drained)

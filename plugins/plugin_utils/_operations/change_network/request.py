@@ -46,6 +46,7 @@ class ClusterNetwork:
         nodes_with_pods: by side of that change, the nodes on which pods use it.
         policies: the namespace and the name of each NetworkPolicy object.
         own_objects: by network, the objects of the kinds that only it implements.
+        not_suspendable: those of Calico's policies that come before any other.
         enforcer_release: the namespace and the name of kube-router's release.
         calico_blocks: the ranges that Calico has given to nodes.
         calico_pools: the name and the spec of each IPPool.
@@ -56,6 +57,7 @@ class ClusterNetwork:
     nodes_with_pods: Mapping[str, Sequence[str]] = field(default_factory=dict)
     policies: Sequence[str] = ()
     own_objects: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    not_suspendable: Sequence[str] = ()
     enforcer_release: str = ""
     calico_blocks: Sequence[str] = ()
     calico_pools: Sequence[Document] = ()

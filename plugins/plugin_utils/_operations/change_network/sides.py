@@ -13,6 +13,7 @@ from itertools import islice
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import Document
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, refuse, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import descriptions
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks.change import (
     CODE,
@@ -31,6 +32,7 @@ from .request import ClusterNetwork, Request
 
 _DEFAULT_NODE_PREFIX = 24
 _CALICO_BLOCK_PREFIX = 26
+_POOLS = "ipam.operator.clusterPoolIPv4PodCIDRList"
 
 
 def decide(request: Request, cluster: Observation, shown: ClusterNetwork) -> tuple[NetworkChange, str] | None:
@@ -131,6 +133,9 @@ def _unsupported_target(request: Request) -> Iterable[Problem]:
                 found, expected = f"{key}: {settings[key]}", " or ".join(accepted)
                 action = "Remove this setting from its values. Two networks need their own tunnels and addresses."
                 yield Problem(CLUSTER, release.subject, found, expected, action, CODE)
+        if (pools := find(release.values, _POOLS)) and pools != [*map(str, wanted.pods)]:
+            action = "Remove this setting from its values. The run chooses the ranges."
+            yield Problem(CLUSTER, release.subject, f"{_POOLS}: {pools}", constants.POD_SUBNET, action, CODE)
 
 
 def _unsupported_mode(request: Request, cluster: Observation, shown: ClusterNetwork) -> Iterable[Problem]:
@@ -175,6 +180,9 @@ def _new(request: Request, former: Side, cluster: Observation, shown: ClusterNet
     settings = _cilium_settings(request)
     port = int(settings.get("tunnel-port") or descriptions.CILIUM_PORT)
     if former.name == FLANNEL and port == descriptions.CILIUM_PORT and settings.get("tunnel-protocol") != "geneve":
+        if "tunnelPort" in release.values:
+            found, action = f"tunnelPort: {release.values['tunnelPort']}", "Remove this setting from its values."
+            raise Refusal([Problem(CLUSTER, release.subject, found, "another port than Flannel's", action, CODE)])
         port = values["tunnelPort"] = descriptions.CILIUM_PORT_BESIDE_FLANNEL
     cilium = replace(change.next, release=release.key, ports=list(descriptions.cilium_ports(port)))
     return replace(change, next=cilium, cilium_values=values)

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
-from ansible_collections.kubeadm.ha.plugins.module_utils._networks import calico_pools, node_side
+from ansible_collections.kubeadm.ha.plugins.module_utils._networks import calico_pools, node_side, policy_suspension
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks.change import FORMER, NEXT, NetworkChange, without
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import advice
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
@@ -231,6 +231,45 @@ def test_policies_need_consent_once():
     assert refusals("calico vxlan", "cilium", shown=shown) == []
     shown["own_objects"] = {"calico": ["GlobalNetworkPolicy later"]}
     assert refusals("calico vxlan", "cilium", shown=shown) == [("objects of Calico with vxlan", "Confirmation")]
+
+
+def test_canary_says_that_it_suspends_the_policies_of_calico():
+    shown = {"own_objects": {"calico": ["GlobalNetworkPolicy deny"]}}
+    assert ("NetworkPolicy objects", "Confirmation") in refusals("calico vxlan", "cilium", shown=shown)
+    canary = planned("calico vxlan", "cilium", shown=shown, confirm=CLUSTER_ID, max_nodes="1")
+    assert "do not apply" in canary.values["summary"]
+
+
+@pytest.mark.parametrize(
+    ("name", "spec", "is_refused"),
+    [
+        ("GlobalNetworkPolicy a", {}, False),
+        ("GlobalNetworkPolicy a", {"tier": "default", "order": 100}, False),
+        ("GlobalNetworkPolicy a", {"order": 0}, True),
+        ("NetworkPolicy.crd.projectcalico.org shop/a", {"tier": "security"}, True),
+        ("AdminNetworkPolicy a", {}, True),
+        ("ClusterNetworkPolicy a", {"tier": "Baseline"}, False),
+        ("GlobalNetworkSet a", {}, False),
+    ],
+)
+def test_policy_that_would_drop_the_packets_of_moved_pods_is_refused(name, spec, is_refused):
+    shown = {"not_suspendable": [name] if policy_suspension.comes_first(name, spec) else []}
+    assert bool(refusals("calico vxlan", "cilium", shown=shown)) == is_refused
+
+
+def test_repeated_canary_keeps_the_way_back():
+    again = planned("bridge", "calico vxlan", max_nodes="1", shown={"record": begun()}, moved=HOSTS)
+    assert not any("change_network_end" in groups for groups in again.groups.values())
+
+
+@pytest.mark.parametrize(
+    "values", [{"tunnelPort": 0}, {"ipam": {"operator": {"clusterPoolIPv4PodCIDRList": ["10.0.0.0/8"]}}}]
+)
+def test_copied_defaults_of_cilium_are_refused(values):
+    request = asked("flannel", "cilium")
+    network = replace(request.network, release=replace(CILIUM, values=values))
+    (problem,) = plan(replace(request, network=network), check_mode=False).refusals
+    assert problem.action.startswith("Remove this setting")
 
 
 def test_calico_keeps_its_policies_in_another_mode():
