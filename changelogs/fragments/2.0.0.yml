@@ -87,7 +87,9 @@ security_fixes:
   - Resets and removals leave no copy of etcd on a host. With a public key in the inventory, a repair encrypts its copies.
   - A new user or group in ``cluster_users`` is a step of the plan, and needs its approval.
 bugfixes:
-  - Beside kube-proxy, Cilium's agent could not restart on a host whose default route is in another network. The correction arrives with the next change of its release.
+  - >-
+    Beside kube-proxy, Cilium's agent could not restart on a host whose default route is in another network.
+    The correction arrives with the next change of its release.
   - The first member of etcd began a new cluster after a loss of its data. Run ``site.yml`` once, which protects it without a restart.
   - Snapshots could store the data of a member that differed from the others. ``recover.yml`` now replaces such a member.
   - A restart could cost etcd's quorum if the other members reached the leader, but not each other.

@@ -11,5 +11,5 @@
   ansible.builtin.import_tasks: ../../_site/tasks/firewall.yml
   vars:
     __site_plan:
-      hosts: "{{ {inventory_hostname: {'firewall': change_network_made.firewalls[inventory_hostname][__stage]} } }}"
+      hosts: "{{ {inventory_hostname: {'firewall': change_network_made.firewalls[inventory_hostname][__stage]}} }}"
   when: inventory_hostname in change_network_made.firewalls

@@ -20,7 +20,7 @@ _FELIX_FEATURES = ("bpfEnabled", "wireguardEnabled")
 def observe(api: KubeApi) -> Document:
     """Return the fields of the controller's ``ClusterNetwork``."""
     record = records.read(api, RECORD)
-    enforcer = next((daemon_set["metadata"] for daemon_set in api.each(network_policies.ENFORCERS)), {})
+    enforcer: Document = next((daemon_set["metadata"] for daemon_set in api.each(network_policies.ENFORCERS)), {})
     return {
         "record": record,
         "nodes_with_pods": nodes_with_pods(api, NetworkChange.of(record)) if record else {},

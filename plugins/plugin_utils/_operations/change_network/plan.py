@@ -264,7 +264,8 @@ def _witnesses(move: Move) -> dict[str, dict[str, str]]:
     """
     waiting = [*move.hosts, *move.order.later]
     last_moved = sorted(move.names.keys() - {*waiting})[:1]
-    witnesses, begin = {}, 0
+    witnesses: dict[str, dict[str, str]] = {}
+    begin = 0
     for batch in move.order.in_order():
         begin += len(batch)
         unmoved = waiting[begin : begin + 1] if move.target == NEXT else []
@@ -278,8 +279,8 @@ def _installation(request: Request, change: NetworkChange) -> dict[str, Any]:
     network = request.network
     if not network.release:
         is_new_calico = change.next.name == CALICO and not change.changes_mode
-        beside = {"instead_of_record": [calico_pools.reservation(change, NEXT)]} if is_new_calico else {}
-        return {"beside": {"manifests": beside}, "final": {"manifests": {"kept_for": network.kept_for}}}
+        options = {"instead_of_record": [calico_pools.reservation(change, NEXT)]} if is_new_calico else {}
+        return {"beside": {"manifests": options}, "final": {"manifests": {"kept_for": network.kept_for}}}
     step = chart_steps.Step(network.release, chart_steps.UPGRADE, "", network.digest)
     final = {**step.as_dict(change.cilium_values), "is_new_cluster": False}
     # Source: Cilium's guide "Migrating a cluster to Cilium".
