@@ -14,6 +14,12 @@ from ansible_collections.kubeadm.ha.plugins.callback.compact import CallbackModu
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import progress_lines
 
 
+@pytest.fixture(autouse=True)
+def no_endless_thread(monkeypatch):
+    """It would outlive these tests, and advance the clock of each later one that replaces time.sleep."""
+    monkeypatch.setattr(progress_lines.Watch, "_watch", lambda _self: None)
+
+
 @pytest.fixture
 def shown(monkeypatch: pytest.MonkeyPatch) -> tuple[CallbackModule, list[str]]:
     """The callback, and the lines that it displays."""
