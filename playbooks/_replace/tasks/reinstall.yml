@@ -46,7 +46,8 @@
     - name: End the run because the host has not come back
       ansible.builtin.fail:
         msg: >-
-          {{ inventory_hostname }}: new system: found no answer ({{ ansible_failed_result.msg | default('') | trim }}), expected one
+          {{ inventory_hostname }}: new system: found no answer
+          ({{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | default('') | trim }}), expected one
           [HostNotBack]. See the console of the host. If it has a new SSH host key, let the hook record that key. Then run the
           same command again. It repeats the hook.
 
