@@ -71,7 +71,9 @@ options:
     version_added: 2.0.0
     default: false
   instead_of_record:
-    description: Objects that come first, in place of the record. The cluster then keeps that of its present network.
+    description:
+      - Objects that come first, in place of the record. The cluster then keeps that of its present network.
+      - Nodes do not depend on the new network yet, so an agent of Calico that ends leaves its node schedulable.
     type: list
     elements: dict
     version_added: 2.0.0
@@ -137,6 +139,8 @@ class LookupModule(LookupBase):
             pod_network.use_node_address(objects)
         if self.get_option("paused"):
             rollout.pause_calico(objects, self.get_option("running_rules"))
+        if self.get_option("instead_of_record"):
+            rollout.keep_nodes_schedulable(objects)
         record = pod_network.record(network, objects, asked["cluster_calico_mode"], enforcer=enforcer)
         first = self.get_option("instead_of_record") or [record]
         return [*first, *(bridge.OBJECTS if network == pod_network.BRIDGE else objects)]

@@ -52,6 +52,12 @@ def pause_calico(objects: Sequence[Document], running_rules: Iterable[Document] 
         agents.update(merge_hash(agents, {"metadata": {"annotations": {PAUSED: "true"}}, "spec": _ON_DELETE}))
 
 
+def keep_nodes_schedulable(objects: Sequence[Document]) -> None:
+    """Remove the hook with which an agent of Calico that ends sets the condition NetworkUnavailable of its node."""
+    if agents := daemon_set(objects, descriptions.CALICO):
+        agents["spec"]["template"]["spec"]["containers"][0].get("lifecycle", {}).pop("preStop", None)
+
+
 def paused_cilium(release: Release) -> Release:
     """Pause the agents and Envoy. An Envoy of another release or mode may get no configuration from its agent."""
     paused = {**_ON_DELETE, "envoy": _ON_DELETE}

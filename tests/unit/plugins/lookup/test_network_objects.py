@@ -54,3 +54,21 @@ def test_all_errors_are_reported_at_once(tmp_path: Path) -> None:
     message = look_up(tmp_path, network="manifest", manifests=["one.yml", "two.yml"])
     assert f"cluster: one.yml: found [Errno 2] No such file or directory: '{tmp_path}/one.yml'" in message
     assert "cluster: two.yml: found" in message
+
+
+def test_calico_beside_another_network_does_not_mark_its_node_when_it_ends(tmp_path):
+    container = {
+        "name": "calico-node",
+        "image": "calico/node:v3.31.7",
+        "env": [],
+        "lifecycle": {"preStop": {"exec": {}}},
+    }
+    metadata = {"name": "calico-node", "namespace": "kube-system"}
+    spec = {"template": {"spec": {"containers": [container]}}}
+    agents = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": metadata, "spec": spec}
+    (tmp_path / "calico.yml").write_text(json.dumps(agents))
+    options = {"network": "calico", "manifests": ["calico.yml"]}
+    assert "preStop" in json.dumps(look_up(tmp_path, **options))
+    reservation, beside = look_up(tmp_path, **options, instead_of_record=[{"kind": "IPReservation"}])
+    assert reservation == {"kind": "IPReservation"}
+    assert "preStop" not in json.dumps(beside)
