@@ -21,6 +21,8 @@ from support import ROOT, ansible_environment, eventually, findings, host, impor
 from traffic import IMAGE, PODS, pod
 from visitors import REQUESTS_PER_SECOND, clients, deploy
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
+
 pytestmark = pytest.mark.state("empty", older=True)
 
 SMALL = {"control_plane": ["cp1"], "workers": ["w1", "w2"]}
@@ -148,6 +150,9 @@ def test_canary_and_a_killed_run_are_continued_and_taken_back(cluster, consent):
         succeed(cluster.run("change_network", change_network_max_nodes=1, **consent))
         assert cluster.moved() == ["w1"]
         assert findings(succeed(cluster.run("health"))) - WARNINGS == {"NetworkChange"}
+        if cluster.former != "bgp":
+            with pytest.raises(RequestFailed, match=r"after change_network\.yml has ended"):
+                cluster.api.create(POLICIES, {"metadata": {"name": "later"}, "spec": {"podSelector": {}}})
         for book in ("site", "upgrade"):
             refused = cluster.run(book)
             assert (refused.changes, refused.result["next"]["playbook"]) == (set(), "change_network"), refused.output

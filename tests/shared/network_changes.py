@@ -35,7 +35,8 @@ _LISTINGS = (
 )
 _KINDS = (
     "daemonsets,deployments,configmaps,secrets,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,"
-    "customresourcedefinitions,networkpolicies,namespaces,leases"
+    "customresourcedefinitions,networkpolicies,namespaces,leases,validatingadmissionpolicies,"
+    "validatingadmissionpolicybindings"
 )
 
 

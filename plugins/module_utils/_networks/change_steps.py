@@ -13,6 +13,7 @@ from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem, Refusal, refuse, some
 from .._kubernetes import apply, bridge, network_policies, pods, records
 from .._kubernetes.client import KubeApi, is_ready
+from .._kubernetes.discovery import Discovery
 from . import calico_pools, change_facts, descriptions, object_removal, policy_suspension
 from .change import CILIUM_VALUES, CODE, FORMER, LABEL, NEXT, RECORD, NetworkChange, other, write
 
@@ -48,10 +49,12 @@ class Steps:
             self._apply([calico_pools.reservation(change, FORMER)])
 
     def start(self) -> None:
-        """Wait until the next network works on each node."""
+        """Wait until the next network works on each node. Its own manifests can have policies, but no later ones."""
         if self._change.changes_mode:
             self._apply(calico_pools.parts(self._change, NEXT))
             self._await("tunnel of VXLAN", "no address on", self._without_tunnel)
+        else:
+            self._apply(policy_suspension.refusing_new_ones(self._api))
         self.wait()
 
     def wait(self) -> None:
@@ -111,6 +114,8 @@ class Steps:
 
     def end(self) -> None:
         """Enforce the policies again, give the remaining network the whole subnet, and delete the record."""
+        for document in policy_suspension.refusing_new_ones(self._api):
+            self._api.delete(Discovery(self._api).path(document))
         temporary = f"?labelSelector={LABEL}"
         for policy in self._api.each(network_policies.POLICIES + temporary):
             path = "/apis/networking.k8s.io/v1/namespaces/{namespace}/networkpolicies/{name}"

@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator
 from .._common.https_json import Document
 from .._kubernetes import network_policies, pods
 from .._kubernetes.client import KubeApi
+from .._kubernetes.discovery import Discovery
 from . import calico_pools, descriptions
 from .change import LABEL, temporary
 
@@ -20,6 +21,21 @@ CALICO_POLICIES = f"/apis/{calico_pools.API}/globalnetworkpolicies"
 _NAME = "kubeadm-ha-network-change"
 _CALICO_KINDS = ("GlobalNetworkPolicy ", "NetworkPolicy.crd.projectcalico.org ")
 _OF_USERS = f"labelSelector=!{LABEL}"
+_ADMISSION = "admissionregistration.k8s.io/v1"
+_POLICY_GROUPS = ("networking.k8s.io", "policy.networking.k8s.io", "crd.projectcalico.org", "cilium.io")
+_POLICY_RESOURCES = (
+    "networkpolicies",
+    "adminnetworkpolicies",
+    "baselineadminnetworkpolicies",
+    "clusternetworkpolicies",
+    "globalnetworkpolicies",
+    "ciliumnetworkpolicies",
+    "ciliumclusterwidenetworkpolicies",
+)
+_REFUSAL = (
+    "the pod network of this cluster is being changed, so a new policy would block too much or nothing. "
+    "Create it after change_network.yml has ended"
+)
 
 
 def policies(api: KubeApi) -> list[str]:
@@ -72,3 +88,21 @@ def allowing_all(names: Iterable[str], *, in_calico: bool) -> Iterator[Document]
         yield temporary(
             calico_pools.API, "GlobalNetworkPolicy", f"default.{_NAME}", {**of_pods, "ingress": allow, "egress": allow}
         )
+
+
+def refusing_new_ones(api: KubeApi) -> list[Document]:
+    """Return the objects with which the API refuses new policies. Servers before 1.30 have no such objects."""
+    rule = {"apiGroups": [*_POLICY_GROUPS], "apiVersions": ["*"], "resources": [*_POLICY_RESOURCES]}
+    policy = {
+        "matchConstraints": {
+            "resourceRules": [{**rule, "operations": ["CREATE"]}],
+            "objectSelector": {"matchExpressions": [{"key": LABEL, "operator": "DoesNotExist"}]},
+        },
+        "validations": [{"expression": "false", "message": _REFUSAL}],
+    }
+    binding = {"policyName": _NAME, "validationActions": ["Deny"]}
+    objects = [
+        temporary(_ADMISSION, "ValidatingAdmissionPolicyBinding", _NAME, binding),
+        temporary(_ADMISSION, "ValidatingAdmissionPolicy", _NAME, policy),
+    ]
+    return objects if Discovery(api).resource(objects[0]) else []

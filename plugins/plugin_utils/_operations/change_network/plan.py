@@ -173,6 +173,8 @@ def _steps(request: Request, move: Move, change: NetworkChange) -> Iterator[Step
         yield Step(opened, [host for host in nodes if host in firewalls])
         yield Step("import the images of the pod network", sorted(move.images))
         yield Step(f"run {staying.title} beside {leaving.title}", nodes, "change_network_install", CLUSTER)
+        if not change.changes_mode:
+            yield Step("let the API refuse new network policies until the change has ended", [CLUSTER])
     yield from rolling.repeated_hooks(move)
     yield from (Step(f"drain it, and move it to {staying.title}", [host]) for host in move.hosts)
     if move.ends:
@@ -180,7 +182,7 @@ def _steps(request: Request, move: Move, change: NetworkChange) -> Iterator[Step
         yield Step(f"remove {leaving.title}{enforcer} for good", nodes, "change_network_end", CLUSTER)
         if not change.changes_mode:
             yield from (Step(f"delete {name}", [CLUSTER]) for name in move.lost)
-        if move.target == NEXT and (change.changes_mode or staying.release):
+        if move.target == NEXT:
             yield Step(f"restart the agents of {staying.title} with their final settings", [CLUSTER])
         if _enlarges(move):
             restarts = f"restart the controller managers and kube-proxy with the pod subnet {change.subnet}"

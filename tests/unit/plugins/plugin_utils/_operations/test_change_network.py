@@ -112,7 +112,9 @@ def test_workers_move_first_and_the_former_network_goes_last(running, wanted):
     made = planned(running, wanted)
     assert made.values["turns"]["hosts"] == ["w1", "w2", "cp1"]
     assert made.values["turns"]["drains"] == [["w1"], ["w2"], ["cp1"]]
-    assert [change.action.split()[0] for change in made.changes][:5] == ["run", "drain", "drain", "drain", "remove"]
+    refuses_policies = [] if running == "calico ipip" else ["let"]
+    verbs = ["run", *refuses_policies, "drain", "drain", "drain", "remove"]
+    assert [change.action.split()[0] for change in made.changes][: len(verbs)] == verbs
 
 
 @pytest.mark.parametrize(
