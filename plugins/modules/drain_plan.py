@@ -33,11 +33,10 @@ options:
     default: reboot
   with_spare:
     description:
-      - With O(operation=replace), the nodes whose place a machine with another name takes.
-      - A pod with a local volume on one of them would not start again, which is an error.
-    type: list
-    elements: str
-    default: []
+      - With O(operation=replace), the nodes whose place another machine takes, each with the name of the new node.
+      - A pod that has a local volume on one of them, or that asks for its name, would not start again, which is an error.
+    type: dict
+    default: {}
     version_added: 2.0.0
   reservations:
     description: Memory that nodes no longer offer to pods in the course of the run.
@@ -115,7 +114,7 @@ def main() -> None:
                 "choices": ["reboot", "upgrade", "remove_node", "replace", "change_network"],
                 "default": "reboot",
             },
-            "with_spare": {"type": "list", "elements": "str", "default": []},
+            "with_spare": {"type": "dict", "default": {}},
             "reservations": {
                 "type": "list",
                 "elements": "dict",
@@ -144,7 +143,7 @@ def main() -> None:
             for node in nodes:
                 unmanaged.update(map(pods.title, filter(pods.is_unmanaged, pods.on_node(api, node))))
         operation, reservations = module.params["operation"], module.params["reservations"]
-        with_spare = frozenset(module.params["with_spare"])
+        with_spare = module.params["with_spare"]
         drains = forecast.Forecast(workloads, batches, seconds, operation, reservations, with_spare)
         findings, lost_data = [*drains.findings()], drains.lost_data()
     module.exit_json(changed=False, findings=findings, unmanaged=sorted(unmanaged), lost_data=lost_data)

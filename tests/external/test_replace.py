@@ -51,7 +51,6 @@ def test_spare_machines_take_the_place_of_one_host_of_each_kind(cluster):
         cluster.groups[group] = [*names, *(spares[name] for name in names if name in spares)]
     with clients() as gaps:
         run = succeed(cluster.run("replace", replace_hosts=[f"{old}={new}" for old, new in spares.items()]))
-    assert gaps.api <= 2 and gaps.application <= 2, gaps
     assert f"Remove cp1, {holder}, lb1, w1 from the inventory" in run.output
 
     cluster.groups = {group: [name for name in names if name not in spares] for group, names in cluster.groups.items()}
@@ -62,6 +61,7 @@ def test_spare_machines_take_the_place_of_one_host_of_each_kind(cluster):
     assert not host(holder).file(CA_KEY).exists
     assert not host("lb1").service("keepalived").is_running
     expect_settled(cluster)
+    assert gaps.api <= 2 and gaps.application <= 2, gaps
 
 
 def test_cluster_is_upgraded_and_restored_afterwards(cluster):

@@ -11,8 +11,8 @@ from __future__ import annotations
 import json
 import re
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import islice
 
@@ -49,7 +49,7 @@ class Forecast:
     seconds: int
     operation: str
     reservations: Sequence[Document] = ()
-    with_spare: frozenset[str] = frozenset()
+    with_spare: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def removal(self) -> bool:
@@ -197,11 +197,17 @@ class Forecast:
         return WARN, "The pods do not run until their node is back.", "Interruption"
 
     def _can_return(self, pod: Pod, workload: Workload) -> bool:
-        """Return whether a node takes a pinned pod after its drain. A spare gets labels, but no volumes."""
+        """Return whether a node takes a pinned pod after its drain."""
         if self.removal:
             return False
         names = self._filter.sets.names(self._filter.possible_nodes(pod, workload))
-        return any(not (name in self.with_spare and self._filter.has_volume_on(pod, name)) for name in names)
+        return any(name not in self.with_spare or self._fits_spare_of(name, pod, workload) for name in names)
+
+    def _fits_spare_of(self, name: str, pod: Pod, workload: Workload) -> bool:
+        """A spare gets the labels of the node, but neither its name nor its volumes."""
+        spare = placement.renamed(self.census.nodes[name], self.with_spare[name])
+        is_excluded = placement.obstacle(placement.node_rules(workload.spec), spare)
+        return not is_excluded and not self._filter.has_volume_on(pod, name)
 
     def _deadlocks(self, place: str, pinned: list[Pod]) -> Iterator[Record]:
         """Yield an error for each budget that allows the eviction of some of these pods, but not of all.

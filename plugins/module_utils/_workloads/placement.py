@@ -124,6 +124,11 @@ def selects_by_name(node: Document, required: Document) -> bool:
     return is_selected(node, required) and not is_selected(nameless, required)
 
 
+def renamed(node: Document, name: str) -> Document:
+    labels = {**node["metadata"].get("labels", {}), _HOSTNAME: name}
+    return {**node, "metadata": {"name": name, "labels": labels}}
+
+
 def tolerates(spec: Document, taint: Mapping[str, str]) -> bool:
     return any(
         toleration.get("key", taint["key"]) == taint["key"]

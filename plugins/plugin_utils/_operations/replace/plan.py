@@ -170,7 +170,11 @@ def _values(request: Request, made: rolling.Rolling, batches: Sequence[Sequence[
         "sizes": [len(batch) for batch in batches],
         "turns": {host: _turn(request, host) for batch in batches for host in batch},
         "drains": drains,
-        "nodes_with_spare": [entries[host]["node"] for host in with_spare if entries[host]["node"]],
+        "nodes_with_spare": {
+            entries[host]["node"]: request.state.wanted.node_name(request.spares[host])
+            for host in with_spare
+            if entries[host]["node"]
+        },
         "nodes": [name for name in made.nodes if name not in away],
         "removed": with_spare,
         "given": _given(request),

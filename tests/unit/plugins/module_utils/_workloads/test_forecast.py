@@ -108,7 +108,29 @@ def test_pod_cannot_follow_a_local_volume_to_a_spare(label, with_spare, errors):
     census = Census({"w1": node("w1"), "w2": node("w2")}, [Pod("a/a-0", "w1", workload, claims=["a/data"])])
     census.nodes["w1"]["metadata"]["labels"] = labels
     census.volumes.append(Volume("pv", "a/data", with_label(label, labels[label])))
-    findings = Forecast(census, [["w1"], ["w2"]], 300, "replace", with_spare=frozenset(with_spare)).findings()
+    findings = Forecast(census, [["w1"], ["w2"]], 300, "replace", with_spare=dict.fromkeys(with_spare, "w3")).findings()
+    assert [one["code"] for one in findings if one["status"] == "fail"] == errors
+
+
+def on_hosts(*names):
+    required = with_label("kubernetes.io/hostname", *names)
+    return {"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": required}}}
+
+
+@pytest.mark.parametrize(
+    ("spec", "errors"),
+    [
+        ({"nodeSelector": {"kubernetes.io/hostname": "w1"}}, ["WorkloadUnavailable"]),
+        (on_hosts("w1"), ["WorkloadUnavailable"]),
+        (on_hosts("w1", "w3"), []),
+        ({"nodeSelector": {"disk": "ssd"}}, []),
+    ],
+)
+def test_pod_follows_the_labels_of_its_node_to_a_spare_but_not_the_name(spec, errors):
+    workload = Workload("Deployment a/a", Counter(w1=1), spec, Counter(cpu=100))
+    census = Census({"w1": node("w1"), "w2": node("w2")}, [Pod("a/a-0", "w1", workload)])
+    census.nodes["w1"]["metadata"]["labels"] = {"kubernetes.io/hostname": "w1", "disk": "ssd"}
+    findings = Forecast(census, [["w1"]], 300, "replace", with_spare={"w1": "w3"}).findings()
     assert [one["code"] for one in findings if one["status"] == "fail"] == errors
 
 

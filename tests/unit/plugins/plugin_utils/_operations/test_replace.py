@@ -214,4 +214,4 @@ def test_command_that_continues_has_only_hooks_that_are_the_same_for_all_hosts()
 
 def test_forecast_of_drains_is_told_which_nodes_do_not_come_back():
     made = planned({"w1": "", "w2": "w3", "lb1": "lb2"}, new=["w3", "lb2"])
-    assert made.values["nodes_with_spare"] == ["w2"]
+    assert made.values["nodes_with_spare"] == {"w2": "w3"}
