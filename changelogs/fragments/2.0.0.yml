@@ -10,6 +10,9 @@ major_changes:
   - change_network - the new playbook moves a running cluster to Calico or Cilium, or to Calico's VXLAN. A restore can take that back.
   - pools, pool_image - the new playbooks let the workers of an autoscaler join by themselves.
 minor_changes:
+  - >-
+    An API server stops within seconds, because it ends its watches (``--shutdown-watch-termination-grace-period=20s``). Before,
+    the kubelet killed it after 30 s. A running cluster with Kubernetes 1.27 or later gets the flag from its next upgrade.
   - kubeadm rehearses an upgrade and each join on all hosts, before the first restart.
   - >-
     Plans refuse more of what would stop a run halfway, such as a full disk, an immutable file, a denied join, or a host whose

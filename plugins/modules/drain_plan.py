@@ -34,7 +34,7 @@ options:
   with_spare:
     description:
       - With O(operation=replace), the nodes whose place another machine takes, each with the name of the new node.
-      - A pod that has a local volume on one of them, or that asks for its name, would not start again. That is an error.
+      - A pod that has a local volume on one of them, or asks for its name, would not start again. That is an error.
     type: dict
     default: {}
     version_added: 2.0.0

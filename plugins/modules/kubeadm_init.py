@@ -18,6 +18,7 @@ description:
     API server has already used these files, the module does not rename them.
   - From kubeadm 1.31 on, the timeout of API calls is that of the control plane's start, by default four minutes. To
     change it, set C(timeouts.kubernetesAPICall) in O(node).
+  - From 1.27 on, the API server gets C(--shutdown-watch-termination-grace-period=20s), unless O(cluster) has this flag.
   - It looks only at this host. So check first that no other host has a cluster, as C(plan.yml) does.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -115,7 +116,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir a
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.join import data_dir
 from ansible_collections.kubeadm.ha.plugins.module_utils._facts import cluster_facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, patches, phases
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, orderly_stop, patches, phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import (
     Kubeadm,
     KubeadmFailed,
@@ -223,6 +224,7 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
     if reason is None:
         return {"changed": False}
     description.cluster.setdefault("kubernetesVersion", f"v{version}")
+    description.cluster.update(orderly_stop.with_flag(description.cluster, version))
     if not description.node.get("bootstrapTokens"):
         # kubeadm always creates a token, by default for a day. This one expires at once, because joins get their own.
         description.node["bootstrapTokens"] = [{"token": str(new_token()), "ttl": "1s", "description": "unused"}]

@@ -17,6 +17,8 @@ description:
   - Applies the patches in C(/etc/kubernetes/patches), and keeps etcd's C(--initial-cluster-state=existing).
   - Restarts etcd itself if this kubeadm has a newer version of it. For this, C(kubeadm upgrade) needs more than a
     minute. This host's API server stops first, so that its clients use another one.
+  - In a cluster with 1.27 or later, it adds C(--shutdown-watch-termination-grace-period=20s) to the flags of the API
+    servers, unless they have this flag. Then they stop within seconds.
   - From Kubernetes 1.32 on, it leaves the CoreDNS of kubespray alone. An older kubeadm cannot skip it.
   - Does not upgrade the kubelet. M(kubeadm.ha.kubelet_upgrade) does.
 author:
@@ -67,7 +69,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions, yaml_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import difference
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
@@ -83,6 +85,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import (
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane.upgrade_command import UNKNOWN_PLUGINS
 from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed, settings, trial
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import orderly_stop
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, KubeadmFailed, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components, dns, kept_changes
@@ -180,6 +183,15 @@ def new_coredns_accepts_zones(
     return True
 
 
+def record_orderly_stop(api: kube_api.KubeApi, configuration: str) -> None:
+    """Put the flag into kubeadm-config, from which kubeadm writes each manifest. The former version has to know it."""
+    cluster = yaml_text.load(configuration, "ConfigMap kubeadm-config")
+    wanted = orderly_stop.with_flag(cluster, versions.parse(cluster["kubernetesVersion"]))
+    if wanted != cluster:
+        patch = {"data": {"ClusterConfiguration": yaml_text.rewrite(configuration, wanted)}}
+        api.request("PATCH", constants.KUBEADM_CONFIG, patch, "application/merge-patch+json")
+
+
 def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
     """Upgrade this host's control plane pods to the version, and return the module's result.
 
@@ -212,6 +224,8 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
         if checks_plugins and new_coredns_accepts_zones(module, api, kubeadm, host, configuration):
             ignored = [*ignored, UNKNOWN_PLUGINS]
         with guarded.turn(module.params["lock_timeout_seconds"], other_api_servers_seconds=60):
+            if upgrade_command.is_first(version, configuration):
+                record_orderly_stop(api, configuration)
             kubeadm.run(upgrade_command.for_control_plane(version, configuration, folder, ignored))
     with contextlib.suppress(RequestFailed):  # upgrade_settings applies them again at the end
         kept_changes.apply(api)

@@ -63,8 +63,6 @@ PLAIN_CLUSTER = {
     "cluster_control_plane_endpoint": "10.210.0.11:6443",
     "cluster_virtual_ip": "",
     "cluster_network": "none",
-    # The lab's patch shortens the grace period of API servers, which the plain commands wait for.
-    "cluster_patches": {},
 }
 ENCRYPTED = "cluster_encryption=secretbox"
 # An interpreter for modules. It records the seconds and the memory of the one that writes the Secrets again.
@@ -561,8 +559,7 @@ def our_runs(folder, target):
     lab("up", *CONTROL_PLANES, *WORKERS, NEW)
     groups = {"control_plane": CONTROL_PLANES, "workers": WORKERS}
     variables = {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""}
-    # The lab's patch shortens the grace period of API servers, which the other two sides wait for.
-    own = sites.Site(folder, groups, {**variables, "cluster_patches": {}})
+    own = sites.Site(folder, groups, variables)
     inventory = own.inventory()
     yield from [lambda: site(inventory=inventory)] * 2
     groups["workers"] = [*WORKERS, NEW]

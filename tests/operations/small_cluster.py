@@ -20,7 +20,7 @@ from types import SimpleNamespace
 import pytest
 from kubelab.releases import order
 from release import RELEASE, has_coredns, variables
-from support import STATE, Run, host, lab, playbook, served, two_nodes
+from support import STATE, Run, eventually, host, lab, playbook, served, two_nodes
 
 CONTROL_PLANE, WORKER = MACHINES = ("cp1", "w1")
 LOG = STATE / "logs" / "small-cluster.log"
@@ -67,7 +67,6 @@ def _default_timeouts():
     return {
         "cluster_configuration": {"etcd": {"local": RELEASE.etcd}} if RELEASE.etcd else {},
         "cluster_kubelet_configuration": {name: value for name, value in kubelet.items() if "Frequency" not in name},
-        "cluster_patches": {},
     }
 
 
@@ -134,3 +133,21 @@ def watch_through_a_pause():
         asked = pool.submit(host(WORKER).run, watch)
         host(CONTROL_PLANE).check_output(f"sleep 3; kill -STOP {process}; sleep 6; kill -CONT {process}")
     return asked.result().rc
+
+
+def remove_flag_of_api_server(name):
+    """Take it out of kubeadm-config and out of the manifest, and wait for the new pod."""
+    kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf --namespace kube-system"
+    machine = host(CONTROL_PLANE)
+    machine.check_output(
+        f"{kubectl} get configmap kubeadm-config -o yaml | sed '/name: {name}/,+1d' | {kubectl} replace -f -"
+    )
+    manifest = "/etc/kubernetes/manifests/kube-apiserver.yaml"
+    machine.check_output(f"sed '/{name}/d' {manifest} >/etc/kubernetes/edited && mv /etc/kubernetes/edited {manifest}")
+
+    def runs_without_it():
+        answer = machine.run(f"{kubectl} get pod kube-apiserver-{CONTROL_PLANE} -o json")
+        pod = json.loads(answer.stdout) if answer.succeeded and name not in answer.stdout else {}
+        return any(container["ready"] for container in pod.get("status", {}).get("containerStatuses", ()))
+
+    eventually(runs_without_it, "the API server runs without the flag", 240)

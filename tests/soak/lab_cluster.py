@@ -34,7 +34,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._pki import x509
 PKI = "/etc/kubernetes/pki"
 POD_SUBNETS = {4: "10.244.0.0/16", 6: "fd00:244::/56"}
 SERVICE_SUBNETS = {4: "10.96.0.0/12", 6: "fd00:96::/108"}
-EXTENDED = ("cluster_configuration", "cluster_kubelet_configuration", "cluster_patches")
+EXTENDED = ("cluster_configuration", "cluster_kubelet_configuration")
 """The test adds to these variables of the lab, and does not replace them."""
 FIRST_SETTINGS = {"max_pods": 100, "event_ttl": 60, "port": 6443}
 # With kubeadm's intervals, two idle clusters need half of a small machine, and etcd loses its leader under load.

@@ -134,7 +134,6 @@ def cluster(
             "cluster_network": "none",
             "cluster_name": "kubernetes",
             "cluster_configuration": {"etcd": {"local": etcd}} if stacked and etcd else {},
-            "cluster_patches": {},
         }
         everything["children"]["control_plane"]["hosts"] = {CONTROL_PLANE: None}
         del everything["children"]["load_balancers"]

@@ -98,7 +98,7 @@ def test_run_on_the_control_plane_takes_its_settings_back(cluster):
     assert ports_of_metrics() == []
     assert "/srv" not in host("cp1").file(f"{constants.MANIFESTS}/kube-scheduler.yaml").content_string
     assert "platform" not in host("cp1").file(f"{constants.MANIFESTS}/kube-controller-manager.yaml").content_string
-    assert set(host("cp1").file(patches.FOLDER).listdir()) == {"kube-apiserver.yaml", patches.DEFAULTS}
+    assert set(host("cp1").file(patches.FOLDER).listdir()) == {patches.DEFAULTS}
     proxy = yaml.safe_load(cluster.api.get(f"{constants.CONFIG_MAPS}/kube-proxy")["data"]["config.conf"])
     assert "syncPeriod" not in proxy["iptables"]
     assert (kubelet(cluster, "cp1"), kubelet(cluster, "w1")) == (

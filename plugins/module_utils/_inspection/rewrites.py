@@ -25,7 +25,7 @@ from .._common.https_json import Document, RequestFailed
 from .._common.problems import Problem, Refusal
 from .._common.proxy import without_proxy
 from .._control_plane import cluster_ca
-from .._kubeadm import patches
+from .._kubeadm import orderly_stop, patches
 from .._kubernetes import components, object_diff
 from .._kubernetes.client import KubeApi
 from .._kubernetes.kept_changes import ADDONS
@@ -139,6 +139,8 @@ def _compare(api: KubeApi, name: str, cluster: str, version: versions.Version, f
     )
     if name == "etcd":
         _drop_varying_etcd_fields(*(_named(name, one) for one in (present_containers, written_containers)))
+    if name == "kube-apiserver":
+        _drop_missing_orderly_stop(*(_named(name, one) for one in (present_containers, written_containers)))
     differences = [*object_diff.differences(present, written)]
     # A patch with these fields would keep them at this version.
     versioned_fields = ["image"] if name in ADDONS else ["image", "command"]
@@ -150,6 +152,11 @@ def _compare(api: KubeApi, name: str, cluster: str, version: versions.Version, f
 
 def _named(name: str, containers: list[Document]) -> Document:
     return next((container for container in containers if container["name"] == name), containers[0])
+
+
+def _drop_missing_orderly_stop(present: Document, written: Document) -> None:
+    if orderly_stop.ARGUMENT not in present["command"]:
+        written["command"] = [argument for argument in written["command"] if argument != orderly_stop.ARGUMENT]
 
 
 def _drop_varying_etcd_fields(present: Document, written: Document) -> None:

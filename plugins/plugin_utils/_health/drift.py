@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, orderly_stop
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import endpoint_use
@@ -24,6 +24,9 @@ from .finding import FAIL, WARN, Finding, NotObserved, State, check, each
 _ADDONS = ("coredns", "kube-proxy")
 _NODE_FIELDS = ("apiVersion", "containerRuntimeEndpoint", "resolvConf")
 """kubeadm sets these fields of the kubelet on each node."""
+_AWAITS_UPGRADE = control_plane.Difference(
+    f"kube-apiserver --{orderly_stop.FLAG}", control_plane.NONE, orderly_stop.PERIOD
+)
 
 
 @check("StrayManifest", "files among the manifests", "one for each pod")
@@ -123,7 +126,7 @@ def missing_settings(state: State) -> Iterator[Finding]:
         )
         differences += [difference for difference in etcd_differences if difference.found == control_plane.NONE]
         by_hand = control_plane.added_by_hand(recorded, observation.control_plane) if observation.control_plane else []
-        differences = [difference for difference in differences if difference not in by_hand]
+        differences = [difference for difference in differences if difference not in (*by_hand, _AWAITS_UPGRADE)]
         _changed, missing = _kubelet_drift(state, observation)
         differences += [difference._replace(setting=f"kubelet {difference.setting}") for difference in missing]
         for difference in differences:

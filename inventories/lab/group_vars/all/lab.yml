@@ -22,9 +22,3 @@ cluster_configuration:
       node-monitor-grace-period: 20s
   # The tag of etcd's image, if the lab has another minor version of etcd than kubeadm expects.
   etcd: "{{ {'local': lab_etcd} if lab_etcd and cluster_etcd_topology | default('stacked') == 'stacked' else {} }}"
-
-# An API server that stops waits for clients that watch something, until the kubelet kills it after 30 s.
-cluster_patches:
-  kube-apiserver.yaml:
-    spec:
-      terminationGracePeriodSeconds: 5

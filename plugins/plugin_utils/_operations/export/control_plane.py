@@ -11,6 +11,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane as compared
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import orderly_stop
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import is_below
 
@@ -85,10 +86,11 @@ def _pod_section(
     control_planes: Mapping[str, HostState],
     parts: list[profile_parts.Part],
 ) -> dict[str, Any]:
-    """Return a section such as ``apiServer``, without what the parts of the profile add."""
+    """Return a section such as ``apiServer``, without what the collection and the parts of the profile add."""
     section = compared.SECTIONS[pod]
-    profile_flags = {pair for part in parts for pair in part.flags.get(pod, {}).items()}
-    pairs = [pair for pair in arguments(recorded.get("extraArgs")) if pair not in profile_flags]
+    own_flags = {pair for part in parts for pair in part.flags.get(pod, {}).items()}
+    own_flags.add((orderly_stop.FLAG, orderly_stop.PERIOD))
+    pairs = [pair for pair in arguments(recorded.get("extraArgs")) if pair not in own_flags]
     volumes = [
         volume for volume in recorded.get("extraVolumes") or () if not volume["name"].startswith(constants.OWN_VOLUME)
     ]

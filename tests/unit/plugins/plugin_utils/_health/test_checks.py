@@ -428,3 +428,11 @@ def test_used_up_resource_advises_a_restart_only_after_the_kubelet_is_corrected(
     assert advice["open files of kubelet"].endswith(f"First correct this: installed kubelet. Afterwards: {restart}")
     assert advice["open files"] == other
     assert "do harm" not in advice["installed kubelet"]
+
+
+@pytest.mark.parametrize(("period", "differs"), [("20s", False), ("5s", True)])
+def test_api_server_that_an_upgrade_has_not_reached_may_lack_the_orderly_stop(period, differs):
+    recorded = f"apiServer: {{extraArgs: {{shutdown-watch-termination-grace-period: {period}}}}}"
+    pods = {**PODS, "arguments": {"kube-apiserver": []}}
+    cluster = state(planes={"settings": {"cluster": recorded, "kubelet": KUBELET}, "control_plane": pods})
+    assert (("warn", "cp1", "SettingDiffers") in found(cluster)) == differs
