@@ -8,8 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import run_notes
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import PlanAction, publish
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import PlanAction
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import request
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot.plan import plan
 
@@ -21,7 +20,5 @@ class ActionModule(PlanAction):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         check_mode = self._task.check_mode
-        result = publish(plan(request.read(options, task_vars, self._templar, self._loader), check_mode=check_mode))
-        if not check_mode:
-            run_notes.write(run_notes.DRAIN_ORDER, **result["turns"])
-        return result
+        made = plan(request.read(options, task_vars, self._templar, self._loader), check_mode=check_mode)
+        return self.publish_with_drains(made)

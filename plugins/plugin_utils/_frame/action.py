@@ -87,6 +87,13 @@ class PlanAction(ActionBase):
         """
         raise NotImplementedError
 
+    def publish_with_drains(self, plan: Plan) -> dict[str, Any]:
+        """See ``publish``. Outside of check mode, the plays that drain nodes get their hosts and batches."""
+        result = publish(plan)
+        if not self._task.check_mode:
+            run_notes.write(run_notes.DRAIN_ORDER, **result["turns"])
+        return result
+
 
 def publish(plan: Plan) -> dict[str, Any]:
     """Print a plan, note its steps for the approval, and return what its plays read.
