@@ -132,6 +132,7 @@ action_groups:
     - user_access
     - verified_binaries
     - virtual_ip_info
+    - kubeadm.ha.internal.waiting_nodes
     - kubeadm.ha.internal.write_obstacles
     - kubeadm.ha.internal.yaml_library
 plugin_routing:
@@ -268,4 +269,5 @@ plugin_routing:
     internal.upgrade_settings: *with_yaml
     user_access: *with_yaml
     virtual_ip_info: *with_yaml
+    internal.waiting_nodes: *with_yaml
     internal.write_obstacles: *with_yaml

@@ -34,6 +34,9 @@ minor_changes:
   - The manual has one page for each task, and a new one on giving access to colleagues. Update links to pages in ``docs/reference``.
 breaking_changes:
   - >-
+    upgrade - from 20 workers on, the run takes several at once, as far as budgets, zones and free room allow.
+    To take one at a time as before, set ``upgrade_batch=1``.
+  - >-
     Secrets are encrypted by default. Add ``/etc/kubernetes/kubeadm.ha/encryption`` to your own backups of etcd, and copy it to a control
     plane that joins by hand. Or set ``cluster_encryption: none``.
   - >-

@@ -35,6 +35,21 @@
         - name: End the run with the command for a rollback
           ansible.builtin.import_tasks: tasks/advise_rollback.yml
 
+- name: Let evicted pods prefer the workers that are done
+  hosts: upgrade_waiting_nodes
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Taint the workers until their drain, or say how to roll back
+      block:
+        - name: Taint the workers of this run
+          kubeadm.ha.internal.waiting_nodes:
+            names: "{{ upgrade_made.turns.workers_by_node | list }}"
+          delegate_to: "{{ upgrade_made.api_host }}"
+      rescue:
+        - name: End the run with the command for a rollback
+          ansible.builtin.import_tasks: tasks/advise_rollback.yml
+
 - name: Upgrade the workers in batches
   hosts: "{{ lookup('kubeadm.ha.operation', turns='workers') }}"
   environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads

@@ -24,6 +24,22 @@ options:
     type: list
     elements: list
     required: true
+  merge:
+    description:
+      - Puts nodes that are alone in O(batches) into larger batches, as far as budgets and free room allow.
+      - A workload without a budget has pods on only one node of a batch. A node with local data stays alone.
+    type: dict
+    version_added: 2.0.0
+    suboptions:
+      groups:
+        description: Lists of nodes that may share a batch, such as the workers of each zone.
+        type: list
+        elements: list
+        required: true
+      most:
+        description: The largest size of a batch.
+        type: int
+        required: true
   operation:
     description:
       - Why they are drained. With V(remove_node), they do not come back.
@@ -75,6 +91,12 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+batches:
+  description: O(batches), after O(merge).
+  returned: success
+  type: list
+  elements: list
+  version_added: 2.0.0
 findings:
   description: Each has C(status), C(host), C(subject), C(found), C(expected), C(action) and C(code).
   returned: success
@@ -96,19 +118,28 @@ lost_data:
   version_added: 2.0.0
 """
 
+from dataclasses import replace
+
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods
-from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import census, forecast
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import batching, census, forecast
 
 
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "batches": {"type": "list", "elements": "list", "required": True},
+            "merge": {
+                "type": "dict",
+                "options": {
+                    "groups": {"type": "list", "elements": "list", "required": True},
+                    "most": {"type": "int", "required": True},
+                },
+            },
             "operation": {
                 "type": "str",
                 "choices": ["reboot", "upgrade", "remove_node", "replace", "change_network"],
@@ -145,8 +176,12 @@ def main() -> None:
         operation, reservations = module.params["operation"], module.params["reservations"]
         with_spare = module.params["with_spare"]
         drains = forecast.Forecast(workloads, batches, seconds, operation, reservations, with_spare)
+        if module.params["merge"]:
+            drains = replace(drains, batches=batching.merged(drains, **module.params["merge"]))
         findings, lost_data = [*drains.findings()], drains.lost_data()
-    module.exit_json(changed=False, findings=findings, unmanaged=sorted(unmanaged), lost_data=lost_data)
+    module.exit_json(
+        changed=False, batches=drains.batches, findings=findings, unmanaged=sorted(unmanaged), lost_data=lost_data
+    )
 
 
 if __name__ == "__main__":

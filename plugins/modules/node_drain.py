@@ -67,6 +67,19 @@ options:
     type: bool
     default: false
     version_added: 2.0.0
+  after:
+    description:
+      - Other nodes that are drained at the same time, and that have precedence.
+      - If one of O(workloads) has no budget, the module evicts nothing until that has left them and is available again.
+    type: list
+    elements: str
+    default: []
+    version_added: 2.0.0
+  workloads:
+    description: With O(after), the result RV(kubeadm.ha.cluster_health#module:workloads) from before these drains.
+    type: dict
+    default: {}
+    version_added: 2.0.0
   timeout_seconds:
     description: How long to wait until the pods have left the node. At least 1.
     type: int
@@ -113,7 +126,7 @@ left:
 
 import json
 import os
-from collections.abc import Collection
+from collections.abc import Callable, Collection, Mapping
 from functools import partial
 from typing import Any
 
@@ -122,6 +135,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import wait
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import (
     ADMIN_CONF,
+    AWAITS_DRAIN,
     DRAINED,
     OPEN_HOOK,
     PLAYBOOK_OWNERS,
@@ -129,13 +143,20 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants impor
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal, listed, some
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import (
+    CLUSTER,
+    Problem,
+    Refusal,
+    listed,
+    refuse,
+    some,
+)
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.proxy import without_proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import awaited_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.components import seconds_since
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import pods as pod_state
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import is_ready, local_admin
-from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import attachments
+from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import attachments, drain_turns
 from ansible_collections.kubeadm.ha.plugins.module_utils._workloads.verdict import UNMANAGED
 
 Object = dict[str, Any]
@@ -182,6 +203,9 @@ class Cluster:
         annotations = {DRAINED: owner if cordoned else None}
         patch = json.dumps({"metadata": {"annotations": annotations}, "spec": {"unschedulable": cordoned or None}})
         self._kubectl("patch", "node", node, "--type=merge", f"--patch={patch}")
+
+    def end_waiting(self, node: str) -> None:
+        self._kubectl("taint", "node", node, f"{AWAITS_DRAIN}-")
 
     def note(self, node: str, hook: str) -> None:
         patch = json.dumps({"metadata": {"annotations": {OPEN_HOOK: hook or None}}})
@@ -250,6 +274,7 @@ def drain(
     check_mode: bool,
     delete_pods: Collection[str] = (),
     force: bool = False,
+    wait_for_turn: Callable[[], None] = lambda: None,
 ) -> Object:
     """Drain a node, and return the module's result.
 
@@ -267,10 +292,13 @@ def drain(
     marks = cordons or (is_marked(node, owner) and owner_of(node) != owner)
     if marks and not check_mode:
         cluster.cordon(name, True, owner)
+    if any(taint["key"] == AWAITS_DRAIN for taint in node.get("spec", {}).get("taints") or ()) and not check_mode:
+        cluster.end_waiting(name)
     if ready and check_mode:
         needs_force(cluster, name, delete_pods, force=force)
     elif ready:
         try:
+            wait_for_turn()
             # After the cordon, so that the scheduler adds no pod between the check and the eviction.
             cluster.evict(name, seconds, force=needs_force(cluster, name, delete_pods, force=force))
         except Refusal:
@@ -289,6 +317,14 @@ def drain(
         "left": sorted(left),
         "diff": [difference(name, before, after)],
     }
+
+
+def wait_for_earlier_drains(node: str, earlier: Collection[str], workloads: Mapping[str, int], seconds: int) -> None:
+    def obstacles() -> list[Problem]:
+        return list(drain_turns.obstacles(local_admin(), node, earlier, workloads))
+
+    if earlier:
+        refuse(wait.result(obstacles, seconds, 1, done=lambda found: not found, repeats=lambda _error: True))
 
 
 def deleted(node: str, pods: list[str]) -> Problem:
@@ -339,6 +375,8 @@ def main() -> None:
             "owner": {"type": "str"},
             "delete_pods": {"type": "list", "elements": "str", "default": []},
             "force": {"type": "bool", "default": False},
+            "after": {"type": "list", "elements": "str", "default": []},
+            "workloads": {"type": "dict", "default": {}},
             "timeout_seconds": {"type": "int", "default": 300},
         },
         supports_check_mode=True,
@@ -355,7 +393,10 @@ def main() -> None:
             name, seconds = options["name"], options["timeout_seconds"]
             with awaited_pods.explaining(partial(awaited_pods.of_drain, node=name, seconds=seconds)):
                 consent = {"delete_pods": options["delete_pods"], "force": options["force"]}
-                result = drain(cluster, name, seconds, owner, check_mode=module.check_mode, **consent)
+                turn = partial(wait_for_earlier_drains, name, options["after"], options["workloads"], seconds)
+                result = drain(
+                    cluster, name, seconds, owner, check_mode=module.check_mode, wait_for_turn=turn, **consent
+                )
             if result["unmanaged"]:
                 module.warn(str(deleted(options["name"], result["unmanaged"])))
             if not module.check_mode and not result["left"]:

@@ -121,6 +121,7 @@ BY_FILE = {
         "plan_differences",
     ),
     "tests/systems/test_self_hosting.py": ("self_hosting.yml", "self_hosting_check", "self_hosting_plan"),
+    "tests/upgrade/test_batches.py": ("waiting_nodes",),
     "tests/upgrade/test_export.py": ("kubespray_node",),
     "tests/variants/test_certificates.py": ("pki_export", "pki_import"),
     "tests/variants/test_firewall_open.py": ("host_firewall",),

@@ -58,6 +58,7 @@
   kubeadm.ha.drain_plan:
     operation: upgrade
     batches: "{{ upgrade_made.turns.drains }}"
+    merge: "{{ upgrade_made.merge or omit }}"
     reservations: "{{ upgrade_made.reservations }}"
     timeout_seconds: "{{ upgrade_drain_timeout_seconds | default(omit) }}"
     ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"

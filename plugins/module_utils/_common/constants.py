@@ -34,6 +34,8 @@ CONTROL_PLANE_PODS = ("kube-apiserver", "kube-controller-manager", "kube-schedul
 POD_MANIFESTS = tuple(f"{MANIFESTS}/{pod}.yaml" for pod in CONTROL_PLANE_PODS)
 # Marks a node that node_drain has cordoned. The value is the owner.
 DRAINED = "kubeadm.ha/drain"
+# The key of a taint with which new pods prefer other nodes. The drain removes it.
+AWAITS_DRAIN = "kubeadm.ha/awaits-drain"
 # The playbooks do not run at the same time, so each may remove the marks of the others. Version 1.0 wrote "cordoned".
 PLAYBOOK_OWNERS = ("upgrade", "reboot", "change_network", "remove_node", "site", "cordoned")
 # On a node whose hooks have not ended, with the operation and the next hook, such as "reboot:after_node".

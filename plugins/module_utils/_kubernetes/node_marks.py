@@ -17,7 +17,7 @@ _OF_THE_MACHINE = (
     "feature.node.kubernetes.io/",
 )
 _OF_THE_PLACE = ("topology.", "failure-domain.beta.kubernetes.io/")
-_OF_CONTROLLERS = ("node.kubernetes.io/", "node.cloudprovider.kubernetes.io/")
+_OF_CONTROLLERS = ("node.kubernetes.io/", "node.cloudprovider.kubernetes.io/", constants.AWAITS_DRAIN)
 
 
 def of(node: Document, *, is_same_place: bool) -> Document:

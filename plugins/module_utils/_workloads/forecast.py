@@ -65,6 +65,18 @@ class Forecast:
             volumes.update(f"hostPath {path} of {owner}" for path in pod.host_paths)
         return sorted(volumes)
 
+    def nodes_with_local_data(self) -> set[str]:
+        with_volumes = {node for node, _names in self._volumes_by_node()}
+        return with_volumes | {pod.node for pod in self.census.pods if pod.host_paths}
+
+    def scheduler_with_all_reservations(self) -> Scheduler:
+        """Return one with the least room that the nodes have in the course of the run."""
+        scheduler = Scheduler(self.census, self._filter)
+        for at_drain in (False, True):
+            for node, memory in _reserved(self.reservations, at_drain=at_drain).items():
+                scheduler.reserve(node, memory)
+        return scheduler
+
     def findings(self) -> Iterator[Record]:
         by_node = _grouped(self.census.pods, lambda pod: pod.node)
         for node, pods in by_node.items():

@@ -62,6 +62,9 @@ class DrainOrder:
         """Return the hosts of this run, in the order in which they go down."""
         return [host for batch in self.in_order() for host in batch]
 
+    def workers(self) -> list[str]:
+        return [host for batch in self.batches[_WORKERS] for host in batch]
+
     def lines(self) -> list[str]:
         """Return the lines that describe this order in the printed plan."""
         lines = []
@@ -69,8 +72,7 @@ class DrainOrder:
             if resumption["hooks"]:
                 lines.append(f"  First, {host} repeats {', '.join(resumption['hooks'])}.")
         if self.size > 1 and self.batches[_WORKERS]:
-            batches = [f"[{some(batch)}]" for batch in self.batches[_WORKERS]]
-            lines.append(f"  Batches, each in one zone: {some(batches)}")
+            lines.append(line_of_batches(self.batches[_WORKERS]))
         if self.later:
             lines.append(f"  Left for the next run: {some(self.later)}")
         return lines
@@ -82,10 +84,26 @@ class DrainOrder:
             **hosts_by_kind,
             "sizes": [len(batch) for batch in self.batches[_WORKERS]] or [1],
             "drains": [[node_names[host] for host in batch] for batch in self.in_order() if batch[0] in node_names],
+            "workers_by_node": {node_names[host]: host for host in self.workers() if host in node_names},
             "later": self.later,
             "resumed": self.resumed,
             "begun": self.begun,
         }
+
+
+def line_of_batches(batches: Sequence[Sequence[str]]) -> str:
+    return f"  Batches, each in one zone: {some([f'[{some(batch)}]' for batch in batches])}"
+
+
+def batches_of_workers(answer: Mapping[str, Any], drains: Sequence[Sequence[str]]) -> list[list[str]]:
+    """Return the hosts for those of these batches of nodes that are workers in ``DrainOrder.answer``."""
+    hosts = answer["workers_by_node"]
+    return [[hosts[name] for name in batch] for batch in drains if batch[0] in hosts]
+
+
+def with_workers(answer: Mapping[str, Any], batches: Sequence[Sequence[str]]) -> dict[str, Any]:
+    """Return ``DrainOrder.answer`` with other batches of the same workers."""
+    return {**answer, _WORKERS: [host for batch in batches for host in batch], "sizes": [*map(len, batches)]}
 
 
 def check(operation: str, batch: str, max_nodes: str) -> list[Problem]:

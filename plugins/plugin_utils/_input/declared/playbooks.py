@@ -34,8 +34,9 @@ UPGRADE = {
     "upgrade_batch": Option(
         "str",
         "How many workers are upgraded at once, a number or a percentage such as V(20%).",
-        default="1",
+        default="",
         form=value_formats.BATCH,
+        default_text="as many as budgets, zones and free room allow, at most a tenth",
     ),
     "upgrade_max_nodes": Option(
         "str",

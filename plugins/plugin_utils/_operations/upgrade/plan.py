@@ -25,7 +25,7 @@ from ..._subjects.control_plane import audit_policy
 from ..._subjects.hosts import runtime_support, selinux
 from ..site.content_plan import ContentPlan
 from ..site.effective import entry
-from . import network_upgrade, new_version, rehearsals, rollback
+from . import batches, network_upgrade, new_version, rehearsals, rollback
 from . import upgrade as version_steps
 from .network_upgrade import NetworkStep
 from .protections import encryption, etcd_protection, kubelets, network_policies
@@ -156,6 +156,9 @@ def _steps(request: Request, decisions: _Decisions) -> Iterator[Step]:
 
     for host in upgrade.runtimes:
         yield Step(f"upgrade the container runtime to {wanted.runtime_of(host).version}", [host], "upgrade_runtime")
+    if len(upgrade.order.workers()) > 1:
+        yield Step("taint each worker with PreferNoSchedule until its drain", [CLUSTER], covered_by=CLUSTER)
+        yield Step("", any_host, "upgrade_waiting_nodes")
     for host in upgrade.order.hosts() or upgrade.kubelets:
         group = "upgrade_control_plane" if host in wanted.control_plane else "upgrade_workers"
         action = f"drain the node, {_CONFIGURE_RUNTIME}, and upgrade the kubelet from {upgrade.kubelets[host]}"
@@ -202,7 +205,7 @@ def _values(request: Request, decisions: _Decisions) -> dict[str, Any]:
     return {
         **rolling.answer(wanted, request.state.seen, upgrade),
         "began_at": request.now.timestamp(),
-        "batch": request.options.batch,
+        "merge": {} if request.options.batch else batches.merging(request.state, upgrade, request.hooks),
         "hooks": rolling.hooks_of_nodes(upgrade, request.hooks),
         # Before the first change
         "rehearsals": [vars(one) for one in rehearsals.of(request.state, upgrade, decisions.rollback)],

@@ -107,7 +107,7 @@ def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Temp
         state=State(default_enforcer.kept(wanted, seen), seen),
         options=Ask(
             releases=_releases_in_bundle(inventory) | named_releases,
-            batch=options["batch"] or "1",
+            batch=options["batch"] or "",
             etcd_image=options["etcd_image"] or "",
             max_nodes=options["max_nodes"] or "",
         ),

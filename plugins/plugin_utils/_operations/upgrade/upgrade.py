@@ -62,14 +62,14 @@ class Ask:
 
     Attributes:
         releases: patch releases of the minor versions between, by minor.
-        batch: how many workers are upgraded at once, a number or a percentage.
+        batch: how many workers are upgraded at once, a number or a percentage; empty for ``batches.merging``.
         etcd_image: with which members restart if they are too old for the next minor version of etcd; empty for that
             of etcd's own releases.
         max_nodes: after how many drained nodes the run ends; empty for all.
     """
 
     releases: Mapping[int, Version] = field(default_factory=dict)
-    batch: str = "1"
+    batch: str = ""
     etcd_image: str = ""
     max_nodes: str = ""
 
@@ -118,7 +118,8 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
         seen: the state of each checked host; None if it did not answer.
         ask: the user's options.
     """
-    made, state = Upgrade(refusals=drain_order.check("upgrade", ask.batch, ask.max_nodes)), State(wanted, seen)
+    batch = ask.batch or "1"
+    made, state = Upgrade(refusals=drain_order.check("upgrade", batch, ask.max_nodes)), State(wanted, seen)
     everyone, members, cluster = state.answered, state.members, rolling.begin(made, state)
     if cluster is None:
         return made
@@ -126,9 +127,7 @@ def decide(wanted: Wanted, seen: Mapping[str, Observation | None], ask: Ask) -> 
     _plan_etcd_hosts(made, wanted, everyone, members)
     _plan_control_planes(made, wanted, cluster, ask)
     _plan_kubelets(made, state, cluster)
-    rolling.take_turns(
-        made, state, made.kubelets, ask.batch, ask.max_nodes, begins_here=not made.path and not made.etcd
-    )
+    rolling.take_turns(made, state, made.kubelets, batch, ask.max_nodes, begins_here=not made.path and not made.etcd)
     made.runtimes = {host: release for host, release in made.runtimes.items() if host not in made.order.later}
     made.refusals += _foreign(made, wanted)
     if made.path or made.kubelets or made.etcd:

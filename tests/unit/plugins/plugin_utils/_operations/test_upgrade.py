@@ -15,11 +15,12 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import drain_order
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.machine_needs import Needs
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Details, Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import reboot
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore.plan import among
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import new_version, upgrade
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.upgrade import batches, new_version, upgrade
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state.observation import EtcdLook, Observation
 
 NEWEST = {minor: Version(minor, 9) for minor in range(20, 39)}
@@ -568,3 +569,37 @@ def test_pool_limits_the_target_but_no_step_waits_for_its_nodes() -> None:
     assert "batch-192-0-2-7" not in made.nodes
     (refusal,) = with_pool("v1.32.4").refusals
     assert refusal.code == "KubeletVersion" and "pool_image.yml" in refusal.action
+
+
+def merging(workers, with_hooks=(), drained=(), zones=("a",)):
+    cluster = Cluster.of("1.34.9", "1.33.9", workers)
+    cluster.drained = set(drained)
+    wanted, looks = cluster.wanted(NEWEST[34]), cluster.looks()
+    for number in range(1, workers + 1):
+        looks["cp1"].nodes[f"w{number}"]["zone"] = zones[number % len(zones)]
+    made = upgrade.decide(wanted, looks, upgrade.Ask())
+    return made.order.workers(), batches.merging(State(wanted, looks), made, with_hooks)
+
+
+def test_small_cluster_goes_one_by_one():
+    assert merging(19)[1] == {}
+
+
+def test_workers_of_a_zone_may_share_a_batch_after_the_canary_unless_they_have_a_hook():
+    order, merge = merging(30, with_hooks=["w7"], zones=("a", "b"))
+    assert merge["most"] == 3
+    of_zone_a, of_zone_b = ({f"w{number}" for number in range(first, 31, 2)} for first in (2, 1))
+    assert [*map(set, merge["groups"])] == [of_zone_a - {order[0]}, of_zone_b - {"w7"}]
+
+
+def test_workers_of_an_interrupted_batch_are_finished_first():
+    order, merge = merging(30, drained=["w4", "w5", "w6"])
+    assert (order[0], merge["groups"][0]) == ("w4", ["w5", "w6"])
+
+
+def test_plays_get_the_hosts_of_the_merged_batches():
+    order = drain_order.DrainOrder({"servers": [["cp"]], "workers": [["a"], ["b"], ["c"]], "load_balancers": []})
+    answer = order.answer({host: f"node-{host}" for host in order.hosts()})
+    workers = drain_order.batches_of_workers(answer, [["node-cp"], ["node-a", "node-c"], ["node-b"]])
+    merged = drain_order.with_workers(answer, workers)
+    assert (merged["servers"], merged["workers"], merged["sizes"]) == (["cp"], ["a", "c", "b"], [2, 1])
