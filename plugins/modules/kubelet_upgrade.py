@@ -13,6 +13,8 @@ description:
   - Writes the kubelet's configuration with C(kubeadm upgrade node phase kubelet-config), and restarts the kubelet.
     Before the restart, it removes flags that the new version lacks from C(/var/lib/kubelet/kubeadm-flags.env).
   - Waits until the node is Ready with the new version. Does nothing if it already has this version.
+  - A new kubelet can restart all static pods. So on a control plane, the module holds the collection's lock in etcd,
+    checks that the cluster can spare the member and the API server, and hands over leadership and the virtual IP.
   - Drain the node first. M(kubeadm.ha.node_drain) does.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -145,10 +147,9 @@ class Upgrade:
             for change in security.permissions(parts, self._module.run_command):
                 change.apply()
         self._module.run_command(["systemctl", "daemon-reload"])  # packages may have brought another unit
-        guarded.hand_over_virtual_ip()  # a new kubelet can restart all containers
-        pod_restart.hand_over_etcd_leadership(self._name)
         run = self._module.run_command
-        guarded.kubelet(self._name, run, self._seconds, self._api, works=self._works, problems=self._problems)
+        with pod_restart.turn_of_all_pods(self._name, self._seconds):
+            guarded.kubelet(self._name, run, self._seconds, self._api, works=self._works, problems=self._problems)
 
     def _works(self) -> bool:
         node = self._node()

@@ -237,8 +237,27 @@ def check_member_can_stop(host: str) -> None:
             refuse([membership.restart_problem(name, cluster.examined(), unavoidable=True)])
 
 
-def hand_over_etcd_leadership(host: str) -> None:
-    """Do the same check, and let another member lead; see ``EtcdCluster.spare_election``."""
+@contextlib.contextmanager
+def turn_of_all_pods(host: str, patience: float) -> Iterator[None]:
+    """Let the body restart all static pods of this host at once, and wait until they are healthy.
+
+    Raises:
+        Refusal: see ``guarded.turn``, or a pod does not become healthy.
+        RequestFailed: etcd does not grant the lock.
+    """
+    if not (has_api_server() and kube_api.local_is_ready()):  # the restart may be its repair
+        guarded.hand_over_virtual_ip()
+        _hand_over_etcd_leadership(host)
+        yield
+        return
+    name, cluster = own_member(host, patience) if os.path.exists(constants.ETCD_MANIFEST) else ("", None)
+    with guarded.turn(patience, cluster, stops_member=name, wait_until_safe=bool(name)):
+        yield
+        wait_until_healthy(host, patience)
+
+
+def _hand_over_etcd_leadership(host: str) -> None:
+    """Check that this host's member can stop, and let another one lead; see ``EtcdCluster.spare_election``."""
     check_member_can_stop(host)
     if os.path.exists(constants.ETCD_MANIFEST):
         with contextlib.suppress(OSError, RequestFailed):  # the election then takes its place

@@ -531,6 +531,8 @@ def text(wanted: Wanted, made: Upgrade) -> str:
         restarts = [f"{pods} restart for {', '.join(steps)}"] if steps else []
         if host in made.kubelets:
             restarts.append(f"drained once, {_changes(wanted, made, host, 'kubelet', made.kubelets[host])}")
+            if host in wanted.control_plane:
+                restarts[-1] += ", which can restart the static pods"
         rows.append((host, "; then ".join(restarts)))
     rows = grouped(dict(rows))
     width = max((len(host) for host, _steps in rows), default=0)

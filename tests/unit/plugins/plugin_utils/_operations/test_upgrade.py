@@ -351,6 +351,7 @@ def test_plan_shows_the_way_and_what_restarts() -> None:
     shown = upgrade.text(cluster.wanted(versions.parse("1.36.2")), cluster.decide("1.36.2"))
     assert "1.35.9 -> 1.36.2" in shown
     assert "w1   drained once, kubelet 1.34.9 -> 1.36.2" in shown
+    assert "-> 1.36.2, which can restart the static pods" in shown
 
 
 ETCD_HOSTS = {"etcd1": "1.35.6", "etcd2": "1.35.6", "etcd3": "1.35.6"}
