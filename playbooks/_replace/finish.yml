@@ -41,5 +41,5 @@
         msg: >-
           Replaced: {{ (replace_made.entries | list)[:20] | join(', ') }}{{
           ' and %d more' | format(replace_made.entries | length - 20) if replace_made.entries | length > 20 else '' }}.{{
-          ' Remove %s from the inventory, and then run site.yml. Otherwise it joins them again.' | format(replace_made.removed | join(', '))
+          ' Remove %s from the inventory, and only then run site.yml, which joins each host in it.' | format(replace_made.removed | join(', '))
           if replace_made.removed else '' }}

@@ -330,6 +330,6 @@ def _summary(move: Move, staying: Side, leaving: Side) -> str:
     done = len(move.names) - len(move.order.later)
     policies = " Until then, the NetworkPolicy objects do not apply." if move.suspends else ""
     return (
-        f"{done} of {len(move.names)} nodes use {staying.title}. To finish, run change_network.yml without "
-        f"change_network_max_nodes.{policies} To keep {leaving.title} instead, first put it into the inventory."
+        f"{done} of {len(move.names)} nodes use {staying.title}. Only a run without change_network_max_nodes "
+        f"ends the change.{policies} To keep {leaving.title}, put it into the inventory, and run this playbook again."
     )

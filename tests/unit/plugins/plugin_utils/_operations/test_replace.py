@@ -11,7 +11,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import Member
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import replacement
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import approval
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import advice, approval
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._health.finding import State
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.wanted import Wanted
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.replace import choice
@@ -215,3 +215,9 @@ def test_command_that_continues_has_only_hooks_that_are_the_same_for_all_hosts()
 def test_forecast_of_drains_is_told_which_nodes_do_not_come_back():
     made = planned({"w1": "", "w2": "w3", "lb1": "lb2"}, new=["w3", "lb2"])
     assert made.values["nodes_with_spare"] == {"w2": "w3"}
+
+
+def test_host_whose_spare_has_taken_its_place_is_not_advised_to_join_again():
+    (problem,) = planned({"w1": "w3"}, new=["w1"]).refusals
+    assert "remove it from the inventory" in problem.action
+    assert advice.after("replace", [problem], []) is None
