@@ -91,6 +91,7 @@ class Spread:
         """The result of ``dns.describe``, and all nodes."""
         nodes = self._api.get(NODES)["items"]
         pods = self._api.get(cluster_dns.PODS)["items"]
+        self._pods = max(self._pods, cluster_dns.replicas(pods))
         return cluster_dns.describe(pods, nodes, uncordoned=self._after_drains and not self.moved), nodes
 
     def is_needed(self) -> bool:
@@ -123,8 +124,7 @@ class Spread:
         dns, nodes = self.look()
         if dns["displaced"] and not self.moved:
             return True
-        self._pods = max(self._pods, dns["pods"])
-        whole = not dns["starting"] and dns["pods"] == self._pods
+        whole = not dns["starting"] and dns["pods"] >= self._pods
         if dns["movable"] and not late:
             self._evict(dns["movable"])
             return False

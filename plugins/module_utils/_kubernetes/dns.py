@@ -18,7 +18,7 @@ from .._common import yaml_text
 from .._common.constants import DRAINED, KUBESPRAY_CERTIFICATES
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem
-from .pods import is_active, reason
+from .pods import controller, is_active, reason
 
 # The label of kubeadm, and of most other tools that deploy cluster DNS.
 PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns"
@@ -63,6 +63,12 @@ def describe(pods: Iterable[Document], nodes: Collection[Document], *, uncordone
         "movable": metadata and {name: metadata[name] for name in ("namespace", "name", "uid")},
         "displaced": drained and not all(map(_node_of, active)),
     }
+
+
+def replicas(pods: Iterable[Document]) -> int:
+    """Return how many pods are meant to stay, at least. During a rollout, two ReplicaSets have more together."""
+    by_controller = Counter(controller(pod).get("uid") for pod in pods if is_active(pod))
+    return max(by_controller.values(), default=0)
 
 
 def incomplete(dns: Mapping[str, Any], wanted: int) -> Problem:

@@ -166,3 +166,21 @@ def test_check_mode_considers_new_nodes(now: list[float]) -> None:
     api = Cluster(2, {"cp1": 0}, now)
     assert cluster_dns.Spread(api, ["cp1", "cp2"]).is_needed()  # type: ignore[arg-type]
     assert not cluster_dns.Spread(api, ["cp1"]).is_needed()  # type: ignore[arg-type]
+
+
+def test_run_does_not_wait_for_the_additional_pod_of_a_rollout(now):
+    class RollingOut(Cluster):
+        def get(self, path):
+            if now[0] > 1 + STEP:
+                self.pods.pop("former", None)
+            return super().get(path)
+
+        def _pod(self, name):
+            pod = super()._pod(name)
+            pod["metadata"]["ownerReferences"] = [{"uid": name.partition("-")[0], "controller": True}]
+            return pod
+
+    cluster = RollingOut(0, {"cp1": 0, "w1": 0, "w2": 0}, now)
+    cluster.pods = {"former": ("w1", 0.0), "new-1": ("cp1", 2.0), "new-2": ("w2", 2.0)}
+    assert spread(cluster, "cp1", "w1", "w2").moved == []
+    assert now[0] <= 3 + STEP
