@@ -12,7 +12,7 @@ import json
 import re
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import islice
 
@@ -71,7 +71,7 @@ class Forecast:
 
     def scheduler_with_all_reservations(self) -> Scheduler:
         """Return one with the least room that the nodes have in the course of the run."""
-        scheduler = Scheduler(self.census, self._filter)
+        scheduler = Scheduler(self._with_spares, self._filter)
         for at_drain in (False, True):
             for node, memory in _reserved(self.reservations, at_drain=at_drain).items():
                 scheduler.reserve(node, memory)
@@ -88,7 +88,7 @@ class Forecast:
 
     def _drains(self, by_node: dict[str, list[Pod]]) -> Iterator[Record]:
         """Yield the findings about each batch, for the room that pods and the reservations until then leave."""
-        scheduler = Scheduler(self.census, self._filter)
+        scheduler = Scheduler(self._with_spares, self._filter)
         for node, memory in _reserved(self.reservations, at_drain=False).items():
             scheduler.reserve(node, memory)
         at_drain = _reserved(self.reservations, at_drain=True)
@@ -139,18 +139,27 @@ class Forecast:
     def _volumes_by_node(self) -> Iterator[tuple[str, list[str]]]:
         """Yield the drained nodes, with the PersistentVolumes that no other node can mount."""
         drained = {name for batch in self.batches for name in batch}
+        spares = {*self.with_spare.values()}  # they get the labels of a node, but not its data
         by_affinity: dict[str, tuple[Document, list[str]]] = {}
         for volume in self.census.volumes:
             _affinity, names = by_affinity.setdefault(json.dumps(volume.affinity), (volume.affinity, []))
             names.append(f"{volume.name} (claim {volume.claim})")
         for affinity, names in by_affinity.values():
-            nodes = [*islice(self._filter.sets.names(self._filter.nodes_with(affinity)), 2)]
+            mounting = self._filter.sets.names(self._filter.nodes_with(affinity))
+            nodes = [*islice((name for name in mounting if name not in spares), 2)]
             if len(nodes) == 1 and nodes[0] in drained:
                 yield nodes[0], names
 
     @cached_property
+    def _with_spares(self) -> Census:
+        """The spares join before the first drain."""
+        nodes = self.census.nodes
+        spares = {new: placement.spare_of(nodes[old], new) for old, new in self.with_spare.items() if old in nodes}
+        return replace(self.census, nodes={**nodes, **spares})
+
+    @cached_property
     def _filter(self) -> NodeFilter:
-        return NodeFilter(self.census)
+        return NodeFilter(self._with_spares)
 
     @cached_property
     def _budgets(self) -> Budgets:
@@ -213,13 +222,7 @@ class Forecast:
         if self.removal:
             return False
         names = self._filter.sets.names(self._filter.possible_nodes(pod, workload))
-        return any(name not in self.with_spare or self._fits_spare_of(name, pod, workload) for name in names)
-
-    def _fits_spare_of(self, name: str, pod: Pod, workload: Workload) -> bool:
-        """A spare gets the labels of the node, but neither its name nor its volumes."""
-        spare = placement.renamed(self.census.nodes[name], self.with_spare[name])
-        is_excluded = placement.obstacle(placement.node_rules(workload.spec), spare)
-        return not is_excluded and not self._filter.has_volume_on(pod, name)
+        return any(name not in self.with_spare for name in names)
 
     def _deadlocks(self, place: str, pinned: list[Pod]) -> Iterator[Record]:
         """Yield an error for each budget that allows the eviction of some of these pods, but not of all.

@@ -59,10 +59,6 @@ class NodeFilter:
         """Return the nodes that could take the pod later: resources become free, and nodes become Ready."""
         return self.by_obstacle(pod, workload).get(ALLOWED, NO_NODES) & ~self.cordoned
 
-    def has_volume_on(self, pod: Pod, name: str) -> bool:
-        """Return whether a volume of the pod is on the machine of this node."""
-        return any(placement.selects_by_name(self._nodes[name], affinity) for affinity in self._affinities(pod))
-
     def by_obstacle(self, pod: Pod, workload: Workload) -> dict[str, NodeSet]:
         """Group all nodes by what keeps the pod from them: one of its volumes, or else ``placement.obstacle``."""
         rules, affinities = placement.node_rules(workload.spec), self._affinities(pod)

@@ -113,20 +113,15 @@ def is_selected(node: Document, required: Mapping[str, Any] | None) -> bool:
     )
 
 
-def selects_by_name(node: Document, required: Document) -> bool:
-    """Return whether this node meets a node affinity only through its name, so that no other machine ever will.
+def spare_of(node: Document, name: str) -> Document:
+    """Return the node that takes the place of this one under another name, with its labels and taints.
 
-    Storage drivers put this name into labels of their own. A zone can get another node.
+    Storage drivers put the former name into labels of their own, which the spare lacks.
     """
-    name, labels = node["metadata"]["name"], node["metadata"].get("labels", {})
-    other_labels = {key: value for key, value in labels.items() if key != _HOSTNAME and value != name}
-    nameless = {"metadata": {"name": "", "labels": other_labels}}
-    return is_selected(node, required) and not is_selected(nameless, required)
-
-
-def renamed(node: Document, name: str) -> Document:
-    labels = {**node["metadata"].get("labels", {}), _HOSTNAME: name}
-    return {**node, "metadata": {"name": name, "labels": labels}}
+    former = node["metadata"]
+    labels = {key: value for key, value in former.get("labels", {}).items() if value != former["name"]}
+    metadata = {"name": name, "labels": {**labels, _HOSTNAME: name}}
+    return {"metadata": metadata, "spec": {"taints": node["spec"].get("taints")}, "status": node["status"]}
 
 
 def tolerates(spec: Document, taint: Mapping[str, str]) -> bool:

@@ -222,3 +222,14 @@ def test_drain_opens_a_zone_for_one_pod_if_no_other_stays_there():
     assert stranded_by_node(census, [["w1"]]) == {"node w1": "its anti-affinity"}
     (finding,) = Forecast(census, [["w1", "w2"]], 300, "reboot").findings()
     assert finding["found"] == "no other node for a/w2, because of its anti-affinity"
+
+
+def test_spare_takes_the_pods_of_the_only_worker_but_not_the_data_that_a_label_names():
+    workload = Workload("ReplicaSet a/a", Counter(w1=2), {}, Counter(cpu=100))
+    pods = [Pod(f"a/a-{number}", "w1", workload, {"app": "a"}) for number in range(2)]
+    budgets = {"a": [{"name": "a/a", "selector": {}, "expectedPods": 2, "desiredHealthy": 1}]}
+    census = Census({"w1": node("w1")}, pods, {}, [Volume("pv", "a/data", with_label("disk", "ssd"))], budgets)
+    census.nodes["w1"]["metadata"]["labels"]["disk"] = "ssd"
+    forecast = Forecast(census, [["w1"]], 300, "replace", with_spare={"w1": "w3"})
+    assert [one["code"] for one in forecast.findings()] == ["LocalData"]
+    assert forecast.lost_data() == ["PersistentVolume pv (claim a/data)"]
