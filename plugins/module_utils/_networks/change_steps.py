@@ -52,7 +52,7 @@ class Steps:
         """Wait until the next network works on each node. Its own manifests can have policies, but no later ones."""
         if self._change.changes_mode:
             self._apply(calico_pools.parts(self._change, NEXT))
-            self._await("tunnel of VXLAN", "no address on", self._without_tunnel)
+            self._await("tunnel of VXLAN", "nodes without an address:", self._without_tunnel)
         else:
             self._apply(policy_suspension.refusing_new_ones(self._api))
         self.wait()
@@ -61,7 +61,7 @@ class Steps:
         """Wait until each node has a Ready agent of the target network, with its present settings."""
         name = descriptions.OF_NODES[self._change.side(self._target).name].agent
         if name:
-            self._await(f"DaemonSet {name}", "no Ready pod on", lambda: self._without_agent(name))
+            self._await(f"DaemonSet {name}", "nodes without a Ready pod:", lambda: self._without_agent(name))
 
     def restart(self, node: str) -> None:
         """Replace the pods of DaemonSets, which a drain leaves in the other network."""
@@ -73,7 +73,7 @@ class Steps:
         ]
         for pod in left:
             self._api.delete(f"/api/v1/namespaces/{pod['metadata']['namespace']}/pods/{pod['metadata']['name']}")
-        self._await(f"node {node}", "no new Ready pod in place of", lambda: self._not_replaced(node, left))
+        self._await(f"node {node}", "pods without a Ready successor:", lambda: self._not_replaced(node, left))
 
     def commit(self) -> None:
         """Give the way back up, unless a pod still uses the network that leaves."""
@@ -138,6 +138,8 @@ class Steps:
             names = self._fewer_than(before, remaining)
             if len(names) >= before:
                 action = "Correct the cause, and run the same command again." if self._change.leaving else _OR_BACK
+                if not self._change.changes_mode:
+                    action += " Until the change has ended, NetworkPolicy objects do not apply."
                 expected = f"none after {self._seconds} s"
                 raise Refusal([Problem(CLUSTER, subject, f"{found} {some(names)}", expected, action, CODE)])
 

@@ -69,15 +69,15 @@ class Rolling:
         self.warnings += warnings
 
 
-def begin(made: Rolling, state: State) -> Observation | None:
-    """Fill in what all these plans need.
+def begin(made: Rolling, state: State, *, dead_worker: str = _DEAD_WORKER) -> Observation | None:
+    """Fill in what all these plans need. ``dead_worker`` is the advice for a worker that does not answer.
 
     Returns:
         The control plane that shows the cluster, or None, with a refusal, if no API server can show it.
     """
     wanted, hosts = state.wanted, state.wanted.control_plane | state.wanted.workers
     made.refusals += [
-        conflicts.silent(host, _DEAD_WORKER, allows_limit=wanted.allows_limit)
+        conflicts.silent(host, dead_worker, allows_limit=wanted.allows_limit)
         if host in wanted.workers - wanted.control_plane - wanted.etcd
         else replace(conflicts.silent(host), action=_DEAD_SERVER)
         for host in sorted(wanted.scope & (hosts | wanted.etcd) - state.answered.keys())

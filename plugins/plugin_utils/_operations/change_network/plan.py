@@ -44,6 +44,7 @@ from .request import ClusterNetwork, Request
 OPERATION = "change_network"
 _BESIDE_DIGEST = "beside-"
 """The digest of Cilium's release begins with this until it has its final values."""
+_DEAD_WORKER = " The run needs all nodes. Start the host, or remove its node with remove_node.yml."
 _TUNNEL_BYTES = 50
 
 
@@ -89,7 +90,7 @@ def plan(request: Request, *, check_mode: bool) -> Plan:
 
 def decide(request: Request) -> Move:
     move, state = Move(refusals=drain_order.check(OPERATION, request.batch, request.max_nodes)), request.state
-    cluster = rolling.begin(move, state)
+    cluster = rolling.begin(move, state, dead_worker=_DEAD_WORKER)
     if not cluster or move.refusals:
         return move
     if move.api_host not in request.clusters:

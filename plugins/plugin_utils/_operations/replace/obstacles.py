@@ -88,7 +88,10 @@ def _nodes_that_do_not_work(made: rolling.Rolling, request: Request, hosts: set[
         if problems := rolling.without_node(request.state, host):
             action = f"Run {request.state.join_of(host)} first, or take it out of {VARIABLE}."
             if spare := request.spares[host]:  # a join would bring a retired machine back
-                action = f"If {spare} has already taken its place, remove it from the inventory and from {VARIABLE}."
+                action = (
+                    f"If {spare} has already taken its place, remove it from the inventory and from {VARIABLE}. "
+                    f"If it is the new machine, write {spare}={host}."
+                )
             yield from (replace(problem, action=action) for problem in problems)
         elif made.names[host] not in made.nodes:
             yield rolling.not_ready(made.names[host])

@@ -385,3 +385,10 @@ def test_restore_needs_a_network_of_its_snapshot_in_the_inventory(source, wanted
 def test_record_survives_json():
     change = NetworkChange.of(begun("flannel", "cilium"))
     assert NetworkChange.of(json.loads(json.dumps(asdict(change)))) == change
+
+
+def test_worker_that_does_not_answer_has_to_start_or_to_leave():
+    request = asked("bridge", "calico vxlan")
+    silent = State(request.state.wanted, {**request.state.seen, "w1": None})
+    (problem,) = plan(replace(request, state=silent), check_mode=False).refusals
+    assert problem.action.endswith("Start the host, or remove its node with remove_node.yml.")
