@@ -6,6 +6,7 @@ import threading
 
 import pytest
 import yaml
+from release import upgrade_target
 from restores import Cluster
 from support import eventually, playbook, succeed
 from traffic import IMAGE, PODS
@@ -33,10 +34,10 @@ def deploy(api, name):
     eventually(lambda: api.get(f"{DEPLOYMENTS}/{name}")["status"].get("readyReplicas") == 2, f"{name} runs")
 
 
-def test_workers_go_in_batches_and_their_pods_prefer_those_that_are_done(tmp_path, target):
+def test_workers_go_in_batches_and_their_pods_prefer_those_that_are_done(tmp_path):
     cluster = Cluster(tmp_path, {"control_plane": ["cp1"], "workers": WORKERS}).empty()
     succeed(cluster.run("site"))
-    cluster.variables["cluster_kubernetes_version"] = target
+    target = cluster.variables["cluster_kubernetes_version"] = upgrade_target()
     succeed(cluster.run("upgrade", "--limit", "control_plane"))
     api = cluster.api
     deploy(api, "shop")
