@@ -17,7 +17,7 @@
     delete_pods: "{{ lookup('kubeadm.ha.operation', note='unmanaged_pods') or [] }}"
     force: "{{ lookup('kubeadm.ha.operation', note='forces_drains') is truthy }}"
     after: >-
-      {{ ansible_play_batch[:ansible_play_batch.index(inventory_hostname)] | map('extract', __drain.names) | list
+      {{ ansible_play_batch[: ansible_play_batch.index(inventory_hostname)] | map('extract', __drain.names) | list
       if __drain.merge | default({}) else omit }}
     workloads: "{{ __drain_before.workloads if __drain.merge | default({}) else omit }}"
   delegate_to: "{{ __drain.api_host }}"
