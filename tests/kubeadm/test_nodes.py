@@ -292,6 +292,7 @@ def test_only_a_removal_loses_the_bare_pods_of_a_node_that_is_not_ready(api, nod
         "timeout_seconds": 300,
         "reservations": [],
         "with_spare": {},
+        "merge": None,
     }
     module = SimpleNamespace(params=options, exit_json=result.update)
     monkeypatch.setattr(drain_plan, "AnsibleModule", lambda **_specification: module)
