@@ -224,7 +224,7 @@ test-all: $(VENV)/installed age ## run all that has not passed with the present 
 	tests/run all
 
 .PHONY: bench
-bench: $(VENV)/installed ## measure the performance goals; BENCH=upgrade for one part: stacked, external_etcd, upgrade, encryption, restore, bundle, presets, delay, kube_vip, hosts, pods, nodes, forecast or unchanged; KUBESPRAY=DIR compares with it
+bench: $(VENV)/installed ## measure the performance goals; BENCH=upgrade for one part: stacked, external_etcd, upgrade, encryption, restore, bundle, presets, delay, kube_vip, hosts, pods, nodes, forecast or unchanged; KUBESPRAY=DIR and KUBEONE=PROGRAM compare with these tools
 	PYTHONPATH=.collections:tests/lab:tests/shared python tests/bench/bench.py $(BENCH)
 
 .PHONY: docs

@@ -3,17 +3,15 @@
 
 It removes the lab and boots a new one. Ratios are higher on slow processors, because Ansible needs more computing time
 than plain commands. So compare only results from the same machine and day. The arguments are names of parts; without
-any, all run. With KUBESPRAY, only the comparison with it runs. The part `unchanged` runs only by its name. It uses the
-cluster of `make cluster`, and leaves it running.
+any, all run. With KUBESPRAY or KUBEONE, only these comparisons run. The part `unchanged` runs only by its name. It uses
+the cluster of `make cluster`, and leaves it running.
 """
 
 from __future__ import annotations
 
 import contextlib
 import dataclasses
-import importlib
 import json
-import os
 import re
 import shutil
 import statistics
@@ -23,41 +21,42 @@ import tempfile
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
 from pathlib import Path
-from types import ModuleType
 from typing import Any
 
 import add_ons
 import distance
 import drains
 import hosts as many_hosts
+import kubeone
 import kubespray
 import leases
 import nodes as many_nodes
+import over_kubeone
+import over_kubespray
 import pods as many_pods
 import simulation
 import sites
 from kubelab.artifacts.images import Image
-from kubelab.releases import order
 from kubelab.settings import TOPOLOGIES
+from measuring import Figure, lab, plain_commands, run, say, seconds, site, table, with_load
 from owner import create_owner
 from release import RELEASE, newest
 from support import INVENTORY, ROOT, STATE, api, cluster_id, executions, extended, host, rewritten
 
 DEAD = "cp3"
-CONTROL_PLANES, WORKERS, NEW = ["cp1", "cp2", "cp3"], ["w1", "w2"], "w3"
+NEW = "w3"
 RELEASED = "fbac968f"
 # With a virtual IP, site.yml waits for the load balancers before it starts nodes. The plain commands do not wait.
-INSTALL_GOALS = {"stacked": 2.5, "external_etcd": 2.5}
+INSTALL_LIMITS = {"stacked": 2.5, "external_etcd": 2.5}
 # The plain commands start with the name of the dead host. recover.yml first has to find it. It also takes a snapshot,
 # updates the load balancers and verifies the result. This is half of its time.
-REPLACE_GOAL = 3.5
-UPGRADE_GOAL = 1.3
-ADD_WORKER_GOAL = 5.5
-NOOP_GOAL = 6
+REPLACE_LIMIT = 3.5
+UPGRADE_LIMIT = 1.3
+ADD_WORKER_LIMIT = 5.5
+NOOP_LIMIT = 6
 # A run that prepares all hosts again takes four times as long.
-NEXT_RUN_GOAL = 1.5
+NEXT_RUN_LIMIT = 1.5
 # The settings of a cluster that plain commands built.
 PLAIN_CLUSTER = {
     "cluster_control_plane_endpoint": "10.210.0.11:6443",
@@ -96,56 +95,6 @@ for megabyte in range(int(sys.argv[1]), int(sys.argv[2])):
 """
 
 
-@dataclass(frozen=True)
-class Figure:
-    """A goal and its measurement.
-
-    Attributes:
-        key: the name in .lab/bench.json.
-        goal: the highest allowed value.
-        value: the measured value.
-        how: the measured parts, such as durations in seconds.
-    """
-
-    key: str
-    goal: float
-    value: float
-    how: str
-
-
-def say(text: str) -> None:
-    print(text, file=sys.stderr, flush=True)
-
-
-def run(*argv: str | Path, tree: Path = ROOT) -> str:
-    """Run a command in the clone. Log and return its output. If it fails, print the log's path and exit."""
-    log = STATE / "logs" / "bench.log"
-    log.parent.mkdir(parents=True, exist_ok=True)
-    environment = {**os.environ, "ANSIBLE_CONFIG": str(tree / "ansible.cfg")}
-    with log.open("a") as stream:
-        begin = stream.tell()
-        done = subprocess.run(argv, cwd=tree, env=environment, stdout=stream, stderr=stream, check=False)
-    if done.returncode != 0:
-        sys.exit(f"{' '.join(map(str, argv))} failed: see {log}")
-    with log.open(errors="replace") as stream:
-        stream.seek(begin)
-        return stream.read()
-
-
-def seconds(work: Callable[[], None]) -> float:
-    begin = time.monotonic()
-    work()
-    return time.monotonic() - begin
-
-
-def lab(*argv: str) -> None:
-    run(ROOT / "tests/lab/lab", *argv)
-
-
-def site(*argv: str, inventory: Path = INVENTORY) -> None:
-    run("ansible-playbook", "site.yml", "-i", inventory, *argv)
-
-
 def new_lab(topology: str) -> None:
     lab("down")
     lab("up", "--topology", topology)
@@ -168,20 +117,15 @@ def build(topology: str) -> float:
     return ours
 
 
-def plain_commands() -> ModuleType:
-    """The module with the plain commands. Its import needs a running lab, because it reads the lab's variables."""
-    return importlib.import_module("bare")
-
-
-def ratio(key: str, goal: float, ours: float, bare: float) -> Figure:
+def ratio(key: str, limit: float, ours: float, bare: float, goal: float | None = None) -> Figure:
     """The ratio of the collection's time to that of plain commands, on the same kind of hosts."""
-    return Figure(key, goal, ours / bare, f"{ours:.1f} s over {bare:.1f} s")
+    return Figure(key, limit, ours / bare, f"{ours:.1f} s over {bare:.1f} s", goal)
 
 
 def install_over_bare(topology: str) -> Figure:
     """The time of a build with site.yml, divided by that of plain commands."""
     bare = build_bare(topology)
-    return ratio("install_over_bare", INSTALL_GOALS[topology], build(topology), bare)
+    return ratio("install_over_bare", INSTALL_LIMITS[topology], build(topology), bare)
 
 
 def replace_control_plane(work: Callable[[], None]) -> float:
@@ -206,9 +150,9 @@ def stacked() -> list[Figure]:
     bare_worker = seconds(lambda: plain_commands().add_worker(NEW))
     del plain_commands().NODES[NEW]  # later parts build a cluster without it
     return [
-        ratio("install_over_bare", INSTALL_GOALS["stacked"], build("stacked"), bare_build),
+        ratio("install_over_bare", INSTALL_LIMITS["stacked"], build("stacked"), bare_build),
         *without_changes("stacked"),
-        ratio("replace_control_plane", REPLACE_GOAL, replace_control_plane(recover), bare_replace),
+        ratio("replace_control_plane", REPLACE_LIMIT, replace_control_plane(recover), bare_replace),
         *new_workers(bare_worker),
     ]
 
@@ -217,7 +161,7 @@ def next_run_over_noop(key: str, inventory: Path) -> Figure:
     """The first run of site.yml after an operation, divided by the median of the three runs after it."""
     first = seconds(lambda: site(inventory=inventory))
     later = statistics.median(seconds(lambda: idle(inventory=inventory)) for _round in range(3))
-    return ratio(key, NEXT_RUN_GOAL, first, later)
+    return ratio(key, NEXT_RUN_LIMIT, first, later)
 
 
 def describe_plain_cluster(everything: dict[str, Any]) -> None:
@@ -247,7 +191,7 @@ def upgrade() -> list[Figure]:
         ours = seconds(lambda: run("ansible-playbook", "playbooks/upgrade.yml", "-i", inventory)) / len(commands.NODES)
         say(f"  {ours:.1f} s per host")
         next_run = next_run_over_noop("run_after_upgrade_over_noop", inventory)
-    return [ratio("upgrade_over_bare", UPGRADE_GOAL, ours, bare), next_run]
+    return [ratio("upgrade_over_bare", UPGRADE_LIMIT, ours, bare), next_run]
 
 
 def ping_all() -> None:
@@ -269,7 +213,7 @@ def without_changes(topology: str) -> list[Figure]:
     most = ", ".join(f"{kind} {count}" for kind, count in by_kind.items())
     return [
         Figure("noop_executions_per_host", 2, max(counts.values()), f"by its sshd's journal; {most}"),
-        ratio("noop_over_ping", NOOP_GOAL, noop, ping),
+        ratio("noop_over_ping", NOOP_LIMIT, noop, ping, goal=3),
         *reports(),
     ]
 
@@ -417,7 +361,7 @@ def new_workers(bare: float) -> list[Figure]:
     crowded = min(add_worker("w4", 200), add_worker("w6", 200))
     say(f"  {alone:.1f} s alone, {crowded:.1f} s among 200")
     return [
-        ratio("add_worker_over_bare", ADD_WORKER_GOAL, first, bare),
+        ratio("add_worker_over_bare", ADD_WORKER_LIMIT, first, bare),
         next_run,
         ratio("add_worker_200_over_0", 1.2, crowded, alone),
     ]
@@ -541,104 +485,12 @@ def growth() -> list[Figure]:
         return [Figure(*figure) for figure in (*of_new, *many_hosts.figures(inventory))]
 
 
-def idle_seconds() -> float:
-    """How long a processor of this machine has been idle, on average."""
-    idle, waiting_for_disks = map(int, Path("/proc/stat").read_text().split()[4:6])
-    return (idle + waiting_for_disks) / os.sysconf("SC_CLK_TCK") / (os.cpu_count() or 1)
-
-
-def with_load(work: Callable[[], None]) -> tuple[float, str]:
-    """The seconds of some work, and a text that also says how busy the processors were. Waits show in it."""
-    before, took = idle_seconds(), seconds(work)
-    text = f"{took:.1f} s ({1 - (idle_seconds() - before) / took:.0%} busy)"
-    say(f"  {text}")
-    return took, text
-
-
-def our_runs(folder, target):
-    lab("up", *CONTROL_PLANES, *WORKERS, NEW)
-    groups = {"control_plane": CONTROL_PLANES, "workers": WORKERS}
-    variables = {"cluster_load_balancer": "local", "cluster_control_plane_endpoint": ""}
-    own = sites.Site(folder, groups, variables)
-    inventory = own.inventory()
-    yield from [lambda: site(inventory=inventory)] * 2
-    groups["workers"] = [*WORKERS, NEW]
-    own.inventory()
-    yield lambda: site("--limit", NEW, inventory=inventory)
-    own.inventory(cluster_kubernetes_version=target)
-    yield lambda: run("ansible-playbook", "playbooks/upgrade.yml", "-i", inventory)
-
-
-def runs_of_kubespray(folder, target):
-    lab("up", *CONTROL_PLANES, *WORKERS, NEW)
-    with kubespray.ready(folder) as theirs:
-        theirs.prepare(CONTROL_PLANES, WORKERS)
-        yield from [lambda: theirs.play("cluster.yml")] * 2
-        theirs.prepare(CONTROL_PLANES, [*WORKERS, NEW])
-        yield lambda: theirs.play("scale.yml", "--limit", NEW)
-        given = theirs.upgrade_arguments(target)
-        yield lambda: theirs.play("upgrade-cluster.yml", *given)
-
-
-def plain_runs(_folder, target):
-    """The floor. Plain commands have no second run, so one module that does nothing takes its place."""
-    lab("up", "--topology", "stacked")
-    lab("up", NEW)
-    commands = plain_commands()
-    yield lambda: commands.build("stacked")
-    yield lambda: run("ansible", "control_plane:workers", "-m", "ping", "-i", INVENTORY)
-    yield lambda: commands.add_worker(NEW)
-    yield lambda: commands.upgrade(target)
-
-
-def over_kubespray() -> list[Figure]:
-    """Our times in percent of kubespray's. Both build three control planes and two workers, with a proxy on each."""
-    if not kubespray.CHECKOUT:
-        say("no comparison with kubespray: set KUBESPRAY=DIR")
-        return []
-    goals, target = {"first_run": 3.5, "second_run": 25, "add_worker": 2, "upgrade": 2}, max(RELEASE.offered, key=order)
-    if target == RELEASE.version:
-        say("no upgrade: set KUBERNETES_VERSION=OLDER:NEWER")
-        del goals["upgrade"]
-
-    def measure(name, runs):
-        say(f"{name}, on new hosts: {', '.join(goals)} ...")
-        lab("down")
-        with tempfile.TemporaryDirectory() as folder, contextlib.closing(runs(Path(folder), target)) as each:
-            took = [with_load(next(each)) for _goal in goals]
-        nodes = json.loads(host("cp1").check_output(f"{plain_commands().KUBECTL} get nodes -o json"))["items"]
-        found = [one["status"]["nodeInfo"]["kubeletVersion"] for one in nodes]
-        if found != [f"v{target}"] * len([*CONTROL_PLANES, *WORKERS, NEW]):
-            sys.exit(f"{name} has not done the same work: the nodes have {found}")
-        return took
-
-    sides = {"kubespray": runs_of_kubespray, "this collection": our_runs, "plain commands": plain_runs}
-    return [
-        Figure(
-            f"{key}_percent_of_kubespray",
-            100 / goal,
-            100 * ours[0] / theirs[0],
-            f"{ours[1]} over {theirs[1]}; plain commands {plain[1]}",
-        )
-        for (key, goal), theirs, ours, plain in zip(goals.items(), *map(measure, sides, sides.values()), strict=True)
-    ]
-
-
 def kube_vip() -> list[Figure]:
     if not leases.archives():
         print("kube_vip needs NETWORK_IMAGES=DIR with kube-vip/*.tar")
         return []
     means = {duration: statistics.mean(gaps) for duration, gaps in leases.measure().items()}
     return [Figure("lease_7_over_lease_10", 0.9, means[7] / means[10], f"{means[7]:.1f} s over {means[10]:.1f} s")]
-
-
-def table(figures: list[Figure]) -> str:
-    """Format the figures as a table."""
-    lines = [f"{'figure':<34}{'measured':>10}{'at most':>10}  {'':<4}from"]
-    for figure in figures:
-        verdict = "" if figure.value <= figure.goal else "OVER"
-        lines.append(f"{figure.key:<34}{figure.value:>10.2f}{figure.goal:>10.2f}  {verdict:<4}{figure.how}")
-    return "\n".join(lines)
 
 
 PARTS = {
@@ -655,12 +507,14 @@ PARTS = {
     "presets": presets,
     "delay": delay,
     "kube_vip": kube_vip,
-    "kubespray": over_kubespray,
+    "kubespray": over_kubespray.figures,
+    "kubeone": over_kubeone.figures,
 }
 
 
 def main() -> None:
-    parts = sys.argv[1:] or (["kubespray"] if kubespray.CHECKOUT else PARTS)
+    peers = {"kubespray": kubespray.CHECKOUT, "kubeone": kubeone.PROGRAM}
+    parts = sys.argv[1:] or [name for name, given in peers.items() if given] or PARTS
     figures = [figure for part in parts for figure in {**PARTS, "unchanged": unchanged}[part]()]
     print(re.sub(r" +$", "", table(figures), flags=re.MULTILINE))
     STATE.mkdir(parents=True, exist_ok=True)
@@ -669,7 +523,7 @@ def main() -> None:
     results.write_text(json.dumps(earlier | {figure.key: round(figure.value, 3) for figure in figures}, indent=2))
     if {*parts} - {"unchanged", "forecast"}:
         lab("down")
-    sys.exit(not figures or any(figure.value > figure.goal for figure in figures))
+    sys.exit(not figures or any(figure.value > figure.limit for figure in figures))
 
 
 if __name__ == "__main__":
