@@ -3,25 +3,12 @@
 
 from __future__ import annotations
 
-import json
 from collections import Counter
-from collections.abc import Iterator
 
 import pytest
 from power_loss import PROMISED_SECONDS, expect_answers_without, places
 from release import has_coredns
-from support import (
-    CONTROL_PLANES,
-    HOSTS,
-    INVENTORY,
-    NODES,
-    host,
-    lab,
-    playbook,
-    succeed,
-    variables,
-    wait_until_ready,
-)
+from support import HOSTS, NODES, lab, playbook, succeed, wait_until_ready
 
 pytestmark = pytest.mark.state("stacked")
 
@@ -39,27 +26,15 @@ def test_no_node_has_more_than_half_of_the_dns_pods() -> None:
     assert 2 * max(Counter(found).values()) <= len(found), found
 
 
-class TestWithDefaultTimeouts:
-    @pytest.fixture(scope="class", autouse=True)
-    def default_timeouts(self) -> Iterator[None]:
-        """The lab reports a dead node sooner than Kubernetes does by default, which is after 50 s from 1.32 on."""
-        settings = {"controllerManager": {"extraArgs": {"node-monitor-grace-period": "50s"}}}
-        settings = {**variables(INVENTORY)["cluster_configuration"], **settings}
-        succeed(playbook("--extra-vars", json.dumps({"cluster_configuration": settings})))
-        for name in CONTROL_PLANES:
-            assert "node-monitor-grace-period=50s" in host(name).check_output("pgrep --list-full kube-controller")
-        yield
-        succeed(playbook())
-
-    @pytest.mark.parametrize("name", HOSTS)
-    def test_api_and_dns_answer_when_a_host_loses_its_power(self, name: str, pytestconfig: pytest.Config) -> None:
-        # If the controller managers lose their leader, the 50 s begin 15 s later.
-        seconds = 85 if name in NODES else 25
-        try:
-            assert expect_answers_without(name, seconds, pytestconfig) <= PROMISED_SECONDS
-        finally:
-            lab("power-on", name)
-            wait_until_ready()
+@pytest.mark.parametrize("name", HOSTS)
+def test_api_and_dns_answer_when_a_host_loses_its_power(name: str, pytestconfig: pytest.Config) -> None:
+    # If the controller managers lose their leader, the 50 s begin 15 s later.
+    seconds = 85 if name in NODES else 25
+    try:
+        assert expect_answers_without(name, seconds, pytestconfig) <= PROMISED_SECONDS
+    finally:
+        lab("power-on", name)
+        wait_until_ready()
 
 
 def test_next_run_moves_no_pod() -> None:

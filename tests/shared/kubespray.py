@@ -47,7 +47,6 @@ FOR_THE_LAB = {
     "kube_proxy_mode": "iptables",
     "kube_proxy_conntrack_max_per_core": 0,
     "kubelet_swap_behavior": "NoSwap",
-    "kubelet_status_update_frequency": "2s",
     "kubeadm_ignore_preflight_errors": ["SystemVerification"],
     "auto_renew_certificates": True,
 }

@@ -116,7 +116,9 @@ def test_node_that_was_left_out_follows_in_the_next_run(cluster):
 
 
 def test_setting_without_a_record_stays_until_the_inventory_removes_it(cluster):
-    name, flag = "kube-controller-manager --node-monitor-grace-period", "--node-monitor-grace-period=20s"
+    name, flag = "kube-controller-manager --node-monitor-grace-period", "--node-monitor-grace-period=70s"
+    manager = {"controllerManager": {"extraArgs": {"node-monitor-grace-period": "70s"}}}
+    succeed(cluster.run("site", **beside_the_lab(cluster_configuration=manager)))
     cluster.api.delete(f"{constants.CONFIG_MAPS}/{constants.SETTINGS_RECORD}")
     cluster.variables["cluster_configuration"] = {"etcd": variables(INVENTORY)["cluster_configuration"]["etcd"]}
     run = succeed(cluster.run("site"))

@@ -42,8 +42,7 @@ def variables(cache: Cache, offered: Sequence[Release]) -> dict[str, Any]:
         ),
         "cluster_kubeadm_skip_phases": [],
         "cluster_kubeadm_ignore_preflight_errors": [],
-        # By default, a kubelet reports its status every 10 s. Then a new node becomes Ready up to 10 s later.
-        "cluster_kubelet_configuration": {"nodeStatusUpdateFrequency": "2s", "nodeStatusReportFrequency": "5m"},
+        "cluster_kubelet_configuration": {},
         "lab_images": list_images(programs, release.version, tag),
         "lab_etcd": {"imageTag": tag} if tag else {},
         "lab_versions": [other.version for other in offered],

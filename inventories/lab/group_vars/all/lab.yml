@@ -15,10 +15,6 @@ cluster_kube_proxy_configuration:
   conntrack:
     maxPerCore: 0
 
-# A host that loses its power is reported after 20 s instead of 40: tests of failures wait for that.
 cluster_configuration:
-  controllerManager:
-    extraArgs:
-      node-monitor-grace-period: 20s
   # The tag of etcd's image, if the lab has another minor version of etcd than kubeadm expects.
   etcd: "{{ {'local': lab_etcd} if lab_etcd and cluster_etcd_topology | default('stacked') == 'stacked' else {} }}"
