@@ -11,8 +11,9 @@ major_changes:
   - pools, pool_image - the new playbooks let the workers of an autoscaler join by themselves.
 minor_changes:
   - >-
-    An API server stops within seconds, because it ends its watches (``--shutdown-watch-termination-grace-period=20s``). Before,
-    the kubelet killed it after 30 s. A running cluster with Kubernetes 1.27 or later gets the flag from its next upgrade.
+    An API server stops in order. It leaves HAProxy first, finishes its requests, and ends its watches. A running cluster with
+    Kubernetes 1.27 or later gets the two flags for this from its next upgrade.
+  - upgrade - from Kubernetes 1.32 on, the three pods of a control plane restart together, which is faster.
   - kubeadm rehearses an upgrade and each join on all hosts, before the first restart.
   - >-
     Plans refuse more of what would stop a run halfway, such as a full disk, an immutable file, a denied join, or a host whose
@@ -33,6 +34,9 @@ minor_changes:
   - Plans no longer call Kubernetes 1.35 and 1.36 ``proven``, because upstream's programs of these versions are untested. Both stay accepted.
   - The manual has one page for each task, and a new one on giving access to colleagues. Update links to pages in ``docs/reference``.
 breaking_changes:
+  - >-
+    HAProxy needs version 2.4, which all accepted systems have. With ``cluster_load_balancer: local``, the first ``site.yml`` restarts
+    the proxy of each node. That ends its open connections once, so run it at a quiet time.
   - >-
     upgrade - from 20 workers on, the run takes several at once, as far as budgets, zones and free room allow.
     To take one at a time as before, set ``upgrade_batch=1``.

@@ -175,7 +175,7 @@ def restart(change: Change, timeout: float) -> None:
         action = f"Its old manifest is restored, {outcome}. See the kubelet's journal for the cause."
         return Problem(api_servers.own_name(), "API server", found, "ready", action, "PodNotHealthy")
 
-    guarded.change("kube-apiserver", timeout, write=write, works=works, put_back=put_back, problem=problem)
+    guarded.change(["kube-apiserver"], timeout, write=write, works=works, put_back=put_back, problem=problem)
 
 
 def running_with() -> list[list[str]]:

@@ -17,8 +17,8 @@ description:
     checks etcd.
   - A cluster with one or two members has no quorum without this host. The module accepts this.
   - Moves the virtual IP of kube-vip to another control plane, or warns if none takes it.
-  - Then it lets systemd end the API server some seconds after the shutdown begins. So clients do not wait for it, and
-    the host stops soon.
+  - Then it stops the API server, so that its clients move to another one. The kubelet starts it again, so systemd
+    ends it once more, some seconds after the shutdown begins.
   - Does nothing on workers.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -82,7 +82,8 @@ def lock(patience: float, *, check_mode: bool) -> str:
             wait_until_safe=True,
             keep_lock_until_expiry=True,
         ):
-            pass  # the host stops before the lock expires
+            if serves:  # the host stops before the lock expires
+                pod_restart.end_api_server()
     return name
 
 

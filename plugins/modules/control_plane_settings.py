@@ -134,7 +134,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
     missing_names,
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client
-from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers, static_pods, stopped_pods
+from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers, stopped_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
 
 API_SERVER = constants.CONTROL_PLANE_PODS[0]
@@ -249,15 +249,12 @@ class ControlPlane:
             # The kubelet restarts no pod whose manifest only has another form.
             return yaml_text.load(after, path) != yaml_text.load(before, path)
 
-        def works(since: float) -> bool:
-            return stopped_pods.runs(pod) and not static_pods.started_before(pod, since) and pod_restart.answers(pod)
-
         def put_back() -> None:
             self._files.undo()
             write_atomic(path, before.encode(), 0o600)
 
-        problem = partial(_unhealthy, self._host, pod)
-        changed = guarded.change(pod, self._seconds, write=write, works=works, put_back=put_back, problem=problem)
+        works, problem = partial(pod_restart.has_restarted, pod), partial(_unhealthy, self._host, pod)
+        changed = guarded.change([pod], self._seconds, write=write, works=works, put_back=put_back, problem=problem)
         if changed:
             self._diffs.append(difference(path, before, read_text(path) or ""))
             self._apply(_patch_changes(self._module, pod))  # also if the next pod fails

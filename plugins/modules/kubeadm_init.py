@@ -16,9 +16,12 @@ description:
   - It renames keys without a certificate, and empty files after a power cut, to C(*.interrupted). Then kubeadm creates
     new ones. It also renames the data of etcd if the first start was interrupted before the election of a leader. If an
     API server has already used these files, the module does not rename them.
+  - A stacked etcd starts first, and then gets C(--initial-cluster-state=existing). See M(kubeadm.ha.etcd_protection).
+    This is left out if you skip other phases than those of addons.
   - From kubeadm 1.31 on, the timeout of API calls is that of the control plane's start, by default four minutes. To
     change it, set C(timeouts.kubernetesAPICall) in O(node).
-  - From 1.27 on, the API server gets C(--shutdown-watch-termination-grace-period=20s), unless O(cluster) has this flag.
+  - From 1.27 on, the API server gets C(--shutdown-delay-duration=3s) and
+    C(--shutdown-watch-termination-grace-period=20s), unless O(cluster) has other values.
   - It looks only at this host. So check first that no other host has a cluster, as C(plan.yml) does.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -108,10 +111,11 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, restore_record, versions
-from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_each, read_text, write_atomic
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_each, read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import refuse
+from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane.first_member import FirstMember
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir as etcd_data
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.join import data_dir
 from ansible_collections.kubeadm.ha.plugins.module_utils._facts import cluster_facts
@@ -130,7 +134,6 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.join_tokens
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.users import ADMINS
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import etcd_first_start, own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps
 
 # Kubeconfigs with client certificates that kubeadm init creates.
 CONFS = (
@@ -224,7 +227,7 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
     if reason is None:
         return {"changed": False}
     description.cluster.setdefault("kubernetesVersion", f"v{version}")
-    description.cluster.update(orderly_stop.with_flag(description.cluster, version))
+    description.cluster.update(orderly_stop.with_flags(description.cluster, version))
     if not description.node.get("bootstrapTokens"):
         # kubeadm always creates a token, by default for a day. This one expires at once, because joins get their own.
         description.node["bootstrapTokens"] = [{"token": str(new_token()), "ttl": "1s", "description": "unused"}]
@@ -250,22 +253,14 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
             half_started = etcd_first_start.put_aside(node_name or "this host", data)
         for change in files:
             change.apply()
-        if not external_etcd and restore_record.read().get("unfinished"):
-            # If a restored member loses its data, it must not start an empty cluster.
-            phase_of_etcd = [
-                "init",
-                "phase",
-                "etcd",
-                "local",
-                *kubeadm_config.arguments(description.node, kubeadm_version),
-            ]
-            kubeadm.run(phase_of_etcd, config=kubeadm_config.dump(documents), secrets=kubeadm_config.secrets(documents))
-            manifest = restore_steps.protected(read_text(constants.ETCD_MANIFEST) or "")
-            write_atomic(constants.ETCD_MANIFEST, manifest.encode(), 0o600)
-            skip_phases.append("etcd")
         ignored = [*options["ignore_preflight_errors"]]
         if again and "all" not in map(str.lower, ignored):  # kubeadm refuses other names beside this one
             ignored += own_remains(data)
+        first_member = FirstMember(kubeadm, documents, kubeadm_config.arguments(description.node, kubeadm_version))
+        if not external_etcd and restore_record.read().get("unfinished"):
+            skip_phases += first_member.protect()
+        elif not external_etcd and first_member.can_start_alone(skip_phases):
+            skip_phases += first_member.start_and_protect(module.run_command, data, ignored)
         kubeadm.run(
             [
                 *("init", "--skip-token-print"),

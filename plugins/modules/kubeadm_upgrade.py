@@ -17,8 +17,10 @@ description:
   - Applies the patches in C(/etc/kubernetes/patches), and keeps etcd's C(--initial-cluster-state=existing).
   - Restarts etcd itself if this kubeadm has a newer version of it. For this, C(kubeadm upgrade) needs more than a
     minute. This host's API server stops first, so that its clients use another one.
-  - In a cluster with 1.27 or later, it adds C(--shutdown-watch-termination-grace-period=20s) to the flags of the API
-    servers, unless they have this flag. Then they stop within seconds.
+  - In a cluster with 1.27 or later, it gives the API servers C(--shutdown-delay-duration=3s) and
+    C(--shutdown-watch-termination-grace-period=20s), unless they have other values. Then they stop in order.
+  - From Kubernetes 1.32 on, it exchanges the three pods together, after the checks of kubeadm. If one does not become
+    healthy, all get their former manifests back.
   - From Kubernetes 1.32 on, it leaves the CoreDNS of kubespray alone. An older kubeadm cannot skip it.
   - Does not upgrade the kubelet. M(kubeadm.ha.kubelet_upgrade) does.
 author:
@@ -78,6 +80,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import (
     guarded,
     init_phase,
+    pod_exchange,
     pod_restart,
     signing,
     stacked_etcd,
@@ -183,13 +186,15 @@ def new_coredns_accepts_zones(
     return True
 
 
-def record_orderly_stop(api: kube_api.KubeApi, configuration: str) -> None:
-    """Put the flag into kubeadm-config, from which kubeadm writes each manifest. The former version has to know it."""
+def record_orderly_stop(api: kube_api.KubeApi, configuration: str) -> str:
+    """Put the flags into kubeadm-config, and return its text. The former version must know them."""
     cluster = yaml_text.load(configuration, "ConfigMap kubeadm-config")
-    wanted = orderly_stop.with_flag(cluster, versions.parse(cluster["kubernetesVersion"]))
+    wanted = orderly_stop.with_flags(cluster, versions.parse(cluster["kubernetesVersion"]))
     if wanted != cluster:
-        patch = {"data": {"ClusterConfiguration": yaml_text.rewrite(configuration, wanted)}}
+        configuration = yaml_text.rewrite(configuration, wanted)
+        patch = {"data": {"ClusterConfiguration": configuration}}
         api.request("PATCH", constants.KUBEADM_CONFIG, patch, "application/merge-patch+json")
+    return configuration
 
 
 def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
@@ -225,8 +230,12 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
             ignored = [*ignored, UNKNOWN_PLUGINS]
         with guarded.turn(module.params["lock_timeout_seconds"], other_api_servers_seconds=60):
             if upgrade_command.is_first(version, configuration):
-                record_orderly_stop(api, configuration)
-            kubeadm.run(upgrade_command.for_control_plane(version, configuration, folder, ignored))
+                configuration = record_orderly_stop(api, configuration)
+            if checks := upgrade_command.preflight(version, configuration, ignored):
+                kubeadm.run(checks)
+                wanted = upgrade_command.with_version(configuration, version)
+                pod_exchange.exchange(kubeadm, host, init_phase.configuration(kubeadm, host, wanted, folder), folder)
+            kubeadm.run(upgrade_command.for_control_plane(version, configuration, folder, ignored, bool(checks)))
     with contextlib.suppress(RequestFailed):  # upgrade_settings applies them again at the end
         kept_changes.apply(api)
     return result
@@ -251,7 +260,7 @@ def main() -> None:
                 subject="kubeadm upgrade",
                 found="a failure",
                 expected=f"control plane pods of version {module.params['version']}",
-                action="kubeadm restores the previous pods, and the other control planes serve. A newer etcd stays. "
+                action="The other control planes serve. A newer etcd stays, and so do new pods that are healthy. "
                 "Correct the cause below, and run the same command again. It continues with this host.",
                 code="KubeadmUpgrade",
             )

@@ -15,6 +15,7 @@ description:
   - Waits until the node is Ready with the new version. Does nothing if it already has this version.
   - A new kubelet can restart all static pods. So on a control plane, the module holds the collection's lock in etcd,
     checks that the cluster can spare the member and the API server, and hands over leadership and the virtual IP.
+    For a new minor version, it stops these pods in order first, if the cluster can do without them for a long time.
   - Drain the node first. M(kubeadm.ha.node_drain) does.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -120,7 +121,7 @@ class Upgrade:
             diffs = self._configure()
             if not self._module.params["restart"]:
                 return {"changed": bool(diffs), "before": before, "diff": diffs}
-            self._restart()
+            self._restart(is_new_minor=not before.startswith(f"v1.{self._version.minor}."))
         diff = difference(f"kubelet of {self._name}", before, f"v{self._version}")
         return {"changed": True, "before": before, "diff": diff}
 
@@ -142,13 +143,13 @@ class Upgrade:
         changed = [path for path, text in before.items() if read_text(path) != text]
         return [difference(path, "", f"written for v{self._version}") for path in changed]
 
-    def _restart(self) -> None:
+    def _restart(self, *, is_new_minor: bool) -> None:
         if security.BENCHMARK in (parts := security.recorded()):  # kubeadm and packages have replaced files
             for change in security.permissions(parts, self._module.run_command):
                 change.apply()
         self._module.run_command(["systemctl", "daemon-reload"])  # packages may have brought another unit
         run = self._module.run_command
-        with pod_restart.turn_of_all_pods(self._name, self._seconds):
+        with pod_restart.turn_of_all_pods(self._name, run, self._seconds, is_new_minor=is_new_minor):
             guarded.kubelet(self._name, run, self._seconds, self._api, works=self._works, problems=self._problems)
 
     def _works(self) -> bool:

@@ -10,6 +10,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from orderly_stop import expect_no_request_is_cut_off
 import states
 from secrecy import expect_all_kinds_of_secrets
 from support import (
@@ -163,6 +164,10 @@ def test_second_run_with_the_installed_collection_and_a_shuffled_inventory_chang
 @pytest.mark.parametrize(("server_node", "client_node"), [("w1", "w2"), ("w2", "w1")])
 def test_pod_reaches_a_service_on_another_node(build: Run, server_node: str, client_node: str) -> None:
     expect_service_across_nodes(server_node, client_node)
+
+
+def test_stopping_api_server_finishes_its_requests_and_leaves_the_load_balancer(build: Run) -> None:
+    expect_no_request_is_cut_off("cp3", "10.210.0.10:6443")
 
 
 def test_agent_restores_removed_routes_to_pods(build: Run) -> None:

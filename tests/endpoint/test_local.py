@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 from kubelab import settings
+from orderly_stop import expect_no_request_is_cut_off
 from support import STATE, eventually, findings, host, lab, playbook, rewritten, succeed
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
@@ -172,6 +173,11 @@ def test_control_plane_prefers_its_own_api_server(cluster):
     with clients("cp2"):
         after = statistics("cp2")
     assert [address for address in after if after[address]["stot"] != before[address]["stot"]] == [ADDRESS["cp2"]]
+
+
+def test_stopping_api_server_finishes_its_requests_and_leaves_the_proxy(cluster):
+    expect_no_request_is_cut_off("cp1", "127.0.0.1:7445")
+    wait_for_servers(NODES, PLANES)
 
 
 @pytest.mark.parametrize("lost", PLANES)

@@ -61,18 +61,9 @@ def serve(tree: Path) -> Iterator[str]:
         yield url
 
 
-def _default_timeouts():
-    """The lab's variables without the shorter times, which spare other tests some waiting."""
-    kubelet = variables()["cluster_kubelet_configuration"]
-    return {
-        "cluster_configuration": {"etcd": {"local": RELEASE.etcd}} if RELEASE.etcd else {},
-        "cluster_kubelet_configuration": {name: value for name, value in kubelet.items() if "Frequency" not in name},
-    }
-
-
 def runner(downloads: str, folder: Path) -> Callable[..., Run]:
     """A function that runs a playbook for the small cluster."""
-    settings = {**SETTINGS, **_default_timeouts(), "cluster_release_url": downloads}
+    settings = {**SETTINGS, "cluster_release_url": downloads}
     inventory = two_nodes(folder, CONTROL_PLANE, WORKER, own=OWN, **settings)
     ignored = variables()["cluster_kubeadm_ignore_preflight_errors"]
     if not has_coredns():  # kubeadm 1.20 fails to check a missing CoreDNS
@@ -135,8 +126,8 @@ def watch_through_a_pause():
     return asked.result().rc
 
 
-def remove_flag_of_api_server(name):
-    """Take it out of kubeadm-config and out of the manifest, and wait for the new pod."""
+def remove_flags_of_api_server(name):
+    """Take those that begin with this name out of kubeadm-config and out of the manifest, and wait for the new pod."""
     kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf --namespace kube-system"
     machine = host(CONTROL_PLANE)
     machine.check_output(

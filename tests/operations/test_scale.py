@@ -73,7 +73,7 @@ def nodes() -> dict[str, Any]:
 
 def back_ends(balancer: str) -> set[str]:
     found = host(balancer).check_output("cat /etc/haproxy/haproxy.cfg")
-    return set(re.findall(r"^    server (\S+) ", found, re.MULTILINE))
+    return set(re.findall(r"^    server (\S+) \S+:\d+", found, re.MULTILINE))
 
 
 def by_role(changes: set[tuple[str, str]]) -> set[tuple[str, str]]:

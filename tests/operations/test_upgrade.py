@@ -15,7 +15,7 @@ from support import CANARY, findings, host, succeed
 
 pytestmark = pytest.mark.state("empty", bytecode=False)
 
-ORDERLY_STOP = "shutdown-watch-termination-grace-period"
+ORDERLY_STOP = {"--shutdown-delay-duration=3s", "--shutdown-watch-termination-grace-period=20s"}
 
 hardened = pytest.mark.skipif(not HARDENED, reason="needs Kubernetes 1.32")
 
@@ -36,7 +36,7 @@ def built(run):
 
 @pytest.fixture(scope="module")
 def upgraded(run, built):
-    small_cluster.remove_flag_of_api_server(ORDERLY_STOP)  # as in the clusters of release 1
+    small_cluster.remove_flags_of_api_server("shutdown-")  # as in the clusters of release 1
     succeed(run(NEWER, "playbooks/upgrade.yml"))
     return small_cluster.observe()
 
@@ -102,6 +102,6 @@ def test_proxy_keeps_the_connections_to_its_only_api_server(upgraded):
 @hardened
 def test_api_server_of_a_new_and_of_an_upgraded_cluster_stops_by_itself_with_open_watches(built, upgraded):
     for cluster in (built, upgraded):
-        assert f"--{ORDERLY_STOP}=20s" in cluster.flags
+        assert ORDERLY_STOP <= {*cluster.flags}
     process = host(CONTROL_PLANE).check_output("pgrep -x kube-apiserver")
     host(CONTROL_PLANE).check_output(f"kill {process}; timeout 25 tail --pid={process} --follow /dev/null")

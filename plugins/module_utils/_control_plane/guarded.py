@@ -8,7 +8,7 @@ the cluster may have changed since the run was planned. ``change`` and ``kubelet
 and otherwise roll it back. A caller usually combines them::
 
     with guarded.turn(timeout_seconds, cluster, stops_api_server=False, stops_member="cp1"):
-        guarded.change("etcd", timeout_seconds, write=..., works=..., put_back=..., problem=...)
+        guarded.change(["etcd"], timeout_seconds, write=..., works=..., put_back=..., problem=...)
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ import datetime
 import glob
 import os
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 
 from .._common import constants, wait
 from .._common.problems import Problem, Refusal, refuse
@@ -135,7 +135,7 @@ def spare_api_server(timeout_seconds: float) -> None:
 
 
 def change(
-    pod: str,
+    pods: Sequence[str],
     timeout_seconds: float,
     *,
     write: Callable[[], bool],
@@ -144,10 +144,10 @@ def change(
     problem: Callable[[str, bool], Problem],
     works_again: Callable[[], bool] | None = None,
 ) -> bool:
-    """Change a static pod, and roll the change back if the pod does not become healthy. Call it inside of ``turn``.
+    """Change static pods, and roll the change back if they do not become healthy. Call it inside of ``turn``.
 
     Args:
-        pod: the name of the pod's manifest, without the suffix.
+        pods: the names of their manifests, without the suffix.
         timeout_seconds: how long to wait for the new pod, and again for the old one after a rollback.
         write: makes the change, and returns whether there was one. It cleans up after its own errors.
         works: is given the time of the write or of the rollback, and returns whether the resulting pod is healthy.
@@ -164,22 +164,29 @@ def change(
     written_at = time.time()
     if not write():
         return False
-    if _becomes_healthy(pod, written_at, lambda: works(written_at), timeout_seconds):
+    if _becomes_healthy(pods, written_at, lambda: works(written_at), timeout_seconds):
         return True
 
-    last_log_message = pod_logs.last_message(pod) or "nothing"  # the kubelet soon deletes the log
+    crashed = (pod for pod in pods if _is_crash_looping(pod, written_at))
+    stopped = (pod for pod in pods if not stopped_pods.runs(pod))
+    failed_pod = next(crashed, None) or next(stopped, pods[0])
+    last_log_message = pod_logs.last_message(failed_pod) or "nothing"  # the kubelet soon deletes the log
     rolled_back_at = time.time()
     put_back()
     old_pod_works = works_again or (lambda: works(rolled_back_at))
-    has_recovered = _becomes_healthy(pod, rolled_back_at, old_pod_works, timeout_seconds)
+    has_recovered = _becomes_healthy(pods, rolled_back_at, old_pod_works, timeout_seconds)
     raise Refusal([problem(last_log_message, has_recovered)])
 
 
-def _becomes_healthy(pod: str, since: float, works: Callable[[], bool], timeout_seconds: float) -> bool:
-    """Wait until the pod works, and return whether it does. A pod in a crash loop gets only five more seconds."""
-    if not wait.until(lambda: _is_crash_looping(pod, since) or works(), timeout_seconds, pause=0.5):
+def _becomes_healthy(pods: Sequence[str], since: float, works: Callable[[], bool], timeout_seconds: float) -> bool:
+    """Wait until the pods work, and return whether they do. A pod in a crash loop gets only five more seconds."""
+
+    def one_crashes() -> bool:
+        return any(_is_crash_looping(pod, since) for pod in pods)
+
+    if not wait.until(lambda: one_crashes() or works(), timeout_seconds, pause=0.5):
         return False
-    if _is_crash_looping(pod, since):
+    if one_crashes():
         return wait.until(works, min(timeout_seconds, 5.0))
     return True
 

@@ -42,7 +42,7 @@ def replace(before: str, after: str) -> None:
             return True
 
         guarded.change(
-            kube_vip.POD,
+            [kube_vip.POD],
             _START_SECONDS,
             write=write,
             works=lambda _since: not kube_vip.processes() & former and _is_steady(),

@@ -20,9 +20,10 @@ from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
 from .._etcd import maintenance, membership, space
 from .._etcd.cluster import EtcdCluster
+from .._kubeadm import orderly_stop
 from .._kubernetes import client as kube_api
 from .._load_balancer import kube_vip
-from .._node import static_pods, stopped_pods
+from .._node import api_servers, static_pods, stopped_pods
 from .._system import systemd
 from . import guarded
 
@@ -36,7 +37,7 @@ _PROMPT_SECONDS = 15.0
 _GRACE_SECONDS = 30.0
 # Flags by which a pod's processes differ from those of other pods and services with the same program.
 _OWN_FLAGS = ("data-dir", "advertise-address", "secure-port")
-# Requests to an API server end within seconds. Watches last until it is killed, and their clients start new ones.
+# Requests to an API server end within seconds. Without ``orderly_stop``, watches last until it is killed.
 _REQUEST_SECONDS = 5.0
 _SHUTDOWN_UNIT = "kubeadm-ha-shutdown"
 
@@ -162,7 +163,7 @@ def change_member(
     with turn, _without_api_server(name, run, patience):
         old = _pids(stopped_pods.ETCD)
         guarded.change(
-            stopped_pods.ETCD,
+            [stopped_pods.ETCD],
             patience,
             write=replace,
             works=lambda _since: bool({*_pids(stopped_pods.ETCD)} - {*old}) and is_healthy(),
@@ -195,6 +196,11 @@ def _without_api_server(host: str, run: systemd.Runner, patience: float) -> Iter
 def has_api_server() -> bool:
     """Whether an API server runs as a static pod of this host."""
     return bool(stopped_pods.found_in_place([_API_SERVER]) and _pids(_API_SERVER))
+
+
+def end_api_server() -> None:
+    """End this host's API server while it still has its etcd. The kubelet starts it again. Call it inside of a turn."""
+    _end(_API_SERVER, _pids(_API_SERVER))
 
 
 def end_api_server_at_shutdown(run: systemd.Runner) -> None:
@@ -238,8 +244,11 @@ def check_member_can_stop(host: str) -> None:
 
 
 @contextlib.contextmanager
-def turn_of_all_pods(host: str, patience: float) -> Iterator[None]:
-    """Let the body restart all static pods of this host at once, and wait until they are healthy.
+def turn_of_all_pods(host: str, run: systemd.Runner, patience: float, *, is_new_minor: bool) -> Iterator[None]:
+    """Let the body start a new kubelet, and wait until the static pods are healthy.
+
+    A kubelet of a new minor version can replace all of them, some seconds after its start. It gives them 2 s to stop.
+    So they stop in order before, if the cluster also works while the new kubelet fails to start them.
 
     Raises:
         Refusal: see ``guarded.turn``, or a pod does not become healthy.
@@ -252,8 +261,27 @@ def turn_of_all_pods(host: str, patience: float) -> Iterator[None]:
         return
     name, cluster = own_member(host, patience) if os.path.exists(constants.ETCD_MANIFEST) else ("", None)
     with guarded.turn(patience, cluster, stops_member=name, wait_until_safe=bool(name)):
-        yield
+        stops_first = is_new_minor and _can_stay_down(cluster)
+        with _without_pods(run) if stops_first else contextlib.nullcontext():
+            yield
         wait_until_healthy(host, patience)
+
+
+def _can_stay_down(own_etcd: EtcdCluster | None) -> bool:
+    keeps_quorum = own_etcd is None or sum(not member.learner for member in own_etcd.members()) >= 3
+    return keeps_quorum and bool(api_servers.other_api_servers(kube_api.local_admin()))
+
+
+@contextlib.contextmanager
+def _without_pods(run: systemd.Runner) -> Iterator[None]:
+    """Stop the kubelet, and then each pod of kubeadm before the one that it needs."""
+    try:
+        systemd.control(run, "stop", "kubelet.service")
+        for pod in stopped_pods.found_in_place(reversed(_KNOWN)):
+            _end(pod, _pids(pod))
+        yield
+    finally:
+        run(["systemctl", "start", "kubelet.service"])
 
 
 def _hand_over_etcd_leadership(host: str) -> None:
@@ -303,8 +331,9 @@ def _restart(pod: str, host: str, run: systemd.Runner, patience: float, also_rea
 
 def _end(pod: str, pids: list[int]) -> None:
     """End these processes of a pod. After a while, kill them."""
+    ends_by_itself = pod != _API_SERVER or _api_server_stops_in_order()
     for number, seconds in (
-        (signal.SIGTERM, _REQUEST_SECONDS if pod == _API_SERVER else _GRACE_SECONDS),
+        (signal.SIGTERM, _GRACE_SECONDS if ends_by_itself else _REQUEST_SECONDS),
         (signal.SIGKILL, _GRACE_SECONDS),
     ):
         _signal(number, pids)
@@ -312,6 +341,11 @@ def _end(pod: str, pids: list[int]) -> None:
             break
     if pids:
         static_pods.note_end(pod)
+
+
+def _api_server_stops_in_order() -> bool:
+    has_period = any(orderly_stop.PERIOD_FLAG in flags for _pid, flags in static_pods.processes(_API_SERVER))
+    return has_period and kube_api.local_is_ready()
 
 
 def _signal(number: signal.Signals, pids: list[int]) -> None:
@@ -340,6 +374,11 @@ def wait_until_healthy(host: str, patience: float) -> None:
 def _wait_until_healthy(pod: str, host: str, patience: float) -> None:
     if not wait.until(lambda: stopped_pods.runs(pod) and answers(pod), patience):
         raise Refusal([_unhealthy(host, pod, patience)])
+
+
+def has_restarted(pod: str, since: float) -> bool:
+    """Whether the pod has started after this time, and ``answers``."""
+    return stopped_pods.runs(pod) and not static_pods.started_before(pod, since) and answers(pod)
 
 
 def answers(pod: str) -> bool:

@@ -20,7 +20,7 @@ UNKNOWN_PLUGINS = "CoreDNSUnsupportedPlugins"
 
 
 def for_control_plane(
-    version: versions.Version, configuration: str, patch_folder: str, ignored: Collection[str]
+    version: versions.Version, configuration: str, patch_folder: str, ignored: Collection[str], is_checked: bool = False
 ) -> list[str]:
     """Return the arguments that upgrade the control plane pods of this host, without etcd.
 
@@ -29,16 +29,26 @@ def for_control_plane(
         configuration: the text of the ClusterConfiguration.
         patch_folder: see ``stacked_etcd.patched``.
         ignored: preflight checks.
+        is_checked: whether the command of ``preflight`` has run.
     """
-    command = ["node"]
-    if is_first(version, configuration):
-        command = ["apply", f"v{version}", "--yes"]
-        # A single controller manager creates no pods for some time after the restart of its API server.
-        ignored = also_ignoring(ignored, "CreateJob")
     option = "--patches" if version.minor >= 22 else "--experimental-patches"
     skipped = ["addon/coredns"] if dns.stays_in_upgrade(configuration, version.minor) else []
-    options = flags(ignore_preflight_errors=ignored, skip_phases=skipped)
-    return ["upgrade", *command, "--etcd-upgrade=false", f"{option}={patch_folder}", *options]
+    skipped += ["preflight"] if is_checked else []
+    command = _command(version, configuration, ignored)
+    return [*command, "--etcd-upgrade=false", f"{option}={patch_folder}", *flags(skip_phases=skipped)]
+
+
+def preflight(version: versions.Version, configuration: str, ignored: Collection[str]) -> list[str]:
+    """Return the arguments that run only the checks of this command; none if this kubeadm cannot do that."""
+    return _command(version, configuration, ignored, "phase", "preflight") if version.minor >= 32 else []
+
+
+def _command(version: versions.Version, configuration: str, ignored: Collection[str], *phase: str) -> list[str]:
+    if not is_first(version, configuration):
+        return ["upgrade", "node", *phase, *flags(ignore_preflight_errors=ignored)]
+    # A single controller manager creates no pods for some time after the restart of its API server.
+    ignored = also_ignoring(ignored, "CreateJob")
+    return ["upgrade", "apply", *phase, f"v{version}", "--yes", *flags(ignore_preflight_errors=ignored)]
 
 
 def is_first(version: versions.Version, configuration: str) -> bool:

@@ -155,8 +155,8 @@ def _named(name: str, containers: list[Document]) -> Document:
 
 
 def _drop_missing_orderly_stop(present: Document, written: Document) -> None:
-    if orderly_stop.ARGUMENT not in present["command"]:
-        written["command"] = [argument for argument in written["command"] if argument != orderly_stop.ARGUMENT]
+    missing = {f"--{flag}={value}" for flag, value in orderly_stop.FLAGS.items()} - {*present["command"]}
+    written["command"] = [argument for argument in written["command"] if argument not in missing]
 
 
 def _drop_varying_etcd_fields(present: Document, written: Document) -> None:

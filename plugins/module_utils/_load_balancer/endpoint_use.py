@@ -38,7 +38,7 @@ def observe() -> dict[str, Any]:
         "servers": servers(),
         "ports": [*map(int, re.findall(r"bind \S+:(\d+)", front_end[1] if front_end else ""))],
         "addresses": re.findall(r"^ +([\da-fA-F.:]+(?:/\d+)?)(?!\S)", in_keepalived, re.MULTILINE) or in_kube_vip,
-        "proxy": re.findall(r"^ +bind (\S+)", read_text(local_proxy.CONFIGURATION) or "", re.MULTILINE),
+        "proxy": re.findall(r"^ +bind (\S+:\d+)", read_text(local_proxy.CONFIGURATION) or "", re.MULTILINE),
     }
     return {name: value for name, value in observed.items() if value}
 

@@ -22,6 +22,7 @@ CONFIGURATION = "/etc/haproxy/local-proxy.cfg"
 SCRIPT = "/opt/kubeadm-ha/local_proxy_servers.py"
 # A link to haproxy. With its own name, the process is not taken for that of a load balancer on the same host.
 PROGRAM = f"/opt/kubeadm-ha/{PROXY}"
+READINESS_SOCKET = f"/var/lib/haproxy/{PROXY}-readiness.sock"
 
 
 def configuration(endpoints: Sequence[str]) -> str:
@@ -33,7 +34,8 @@ global
     group haproxy
     stats socket {servers.SOCKET} mode 600 level admin
     nbthread 1
-    maxconn 2000
+    # The checks need connections, too, also while the clients have used up theirs.
+    maxconn 2100
 
 defaults
     mode tcp
@@ -44,26 +46,51 @@ defaults
     timeout connect 1s
     timeout client 24h
     timeout server 24h
-    timeout check 3s
+    timeout check 4s
 
 frontend {servers.BACKEND}
-{binds}    default_backend {servers.BACKEND}
+{binds}    maxconn 2000
+    default_backend {servers.BACKEND}
 
 backend {servers.BACKEND}
     balance roundrobin
-    use-server {servers.OWN} if TRUE
+    use-server {servers.OWN} unless {{ str({servers.OWN}),in_table(readiness) }}
     option allbackups
     # With anonymous requests disabled, an API server answers 401, and counts as ready.
-    option httpchk GET /readyz
-    http-check expect rstatus ^(200|401)$
+    # It has two checks of etcd, and both together can take too long.
+    option httpchk
+    http-check connect addr {READINESS_SOCKET}
+    http-check send meth GET uri /readyz?exclude=etcd-readiness
+    http-check expect rstatus ^(200|401|404)$
+    http-check send-state
+    http-check disable-on-404
     # A dead or frozen server loses its connections after at most 4 s: one interval, and two checks of 1 s with a pause.
-    default-server check check-ssl verify none inter 1500ms fastinter 500ms fall 2 rise 2
+    default-server check inter 1500ms fastinter 500ms fall 2 rise 2
     default-server on-marked-down shutdown-sessions on-marked-up shutdown-backup-sessions
     # {FOLLOWER}.service fills these slots from {servers.STATE}.
     server {servers.OWN} 127.0.0.1:{servers.API_PORT} disabled
     server-template other {len(servers.OTHERS)} 127.0.0.1:{servers.API_PORT} disabled
     # An overloaded server also fails its checks. If all fail, these slots reach the same servers without checks.
     server-template spare {len(servers.SPARES)} 127.0.0.1:{servers.API_PORT} disabled backup no-check
+
+# The checks pass through here. For 30 s after a server has announced its shutdown, a failure becomes the status 404.
+# Then the server gets no new connections, but may finish its requests. It cannot do that without its etcd (gpt0).
+listen readiness
+    mode http
+    bind {READINESS_SOCKET} mode 600 user haproxy
+    retries 0
+    timeout server 3s
+    stick-table type string len 300 size 100 expire 30s store gpt0
+    http-request set-dst req.fhdr(x-haproxy-server-state),field(2,;),field(2,=)
+    http-request set-dst-port req.fhdr(x-haproxy-server-state),field(3,;),field(2,=)
+    http-request set-var(txn.server) req.fhdr(x-haproxy-server-state),field(4,;),field(2,/)
+    http-response wait-for-body time 1s
+    http-response track-sc0 var(txn.server) if {{ res.body -m sub [-]shutdown }}
+    http-response sc-set-gpt0(0) 1 if {{ res.body -m sub [-]etcd }}
+    acl is_stopping var(txn.server),in_table
+    acl lacks_etcd var(txn.server),table_gpt0 gt 0
+    http-after-response set-status 404 if {{ status ge 500 }} is_stopping !lacks_etcd
+    server checked 0.0.0.0 ssl verify none
 """
 
 
@@ -121,7 +148,7 @@ def removal(run: systemd.Runner) -> Iterator[Change]:
 
     for name in installed():
         yield Change(f"{name}.service", "there", "removed", partial(remove_service, name))
-    for path in (CONFIGURATION, SCRIPT, PROGRAM, servers.STATE, servers.SOCKET):
+    for path in (CONFIGURATION, SCRIPT, PROGRAM, servers.STATE, servers.SOCKET, READINESS_SOCKET):
         if os.path.lexists(path):
             yield Change(path, "there", "removed", partial(_unlink, path))
 

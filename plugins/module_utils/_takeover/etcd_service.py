@@ -206,7 +206,7 @@ class Service:
             self._timeout_seconds, self._etcd, stops_api_server=False, stops_member=name, allow_two_member_outage=False
         ):
             guarded.change(
-                "etcd",
+                ["etcd"],
                 self._timeout_seconds,
                 write=write,
                 works=lambda _since: stopped_pods.runs("etcd", name=self._host) and self._is_healthy(self._host),

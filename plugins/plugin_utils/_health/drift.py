@@ -24,9 +24,10 @@ from .finding import FAIL, WARN, Finding, NotObserved, State, check, each
 _ADDONS = ("coredns", "kube-proxy")
 _NODE_FIELDS = ("apiVersion", "containerRuntimeEndpoint", "resolvConf")
 """kubeadm sets these fields of the kubelet on each node."""
-_AWAITS_UPGRADE = control_plane.Difference(
-    f"kube-apiserver --{orderly_stop.FLAG}", control_plane.NONE, orderly_stop.PERIOD
-)
+_AWAITS_UPGRADE = [
+    control_plane.Difference(f"kube-apiserver --{flag}", control_plane.NONE, value)
+    for flag, value in orderly_stop.FLAGS.items()
+]
 
 
 @check("StrayManifest", "files among the manifests", "one for each pod")
@@ -126,7 +127,7 @@ def missing_settings(state: State) -> Iterator[Finding]:
         )
         differences += [difference for difference in etcd_differences if difference.found == control_plane.NONE]
         by_hand = control_plane.added_by_hand(recorded, observation.control_plane) if observation.control_plane else []
-        differences = [difference for difference in differences if difference not in (*by_hand, _AWAITS_UPGRADE)]
+        differences = [difference for difference in differences if difference not in (*by_hand, *_AWAITS_UPGRADE)]
         _changed, missing = _kubelet_drift(state, observation)
         differences += [difference._replace(setting=f"kubelet {difference.setting}") for difference in missing]
         for difference in differences:

@@ -6,6 +6,7 @@ __load_balancer_is_red_hat: >-
   {{ __load_balancer_installed.package_manager | default(load_balancer_package_manager) in ['dnf', 'dnf5', 'yum'] }}
 # Only Debian's package creates the folder in /run.
 __load_balancer_socket: "{{ '/var/lib' if __load_balancer_is_red_hat else '/run' }}/haproxy/admin.sock"
+__load_balancer_readiness_socket: "{{ __load_balancer_socket | dirname }}/readiness.sock"
 # The address for connections from this host.
 __load_balancer_address: >-
   {{ {'*': '127.0.0.1', '::': '[::1]', '[::]': '[::1]'}[load_balancer_bind_address]

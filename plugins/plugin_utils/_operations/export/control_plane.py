@@ -89,7 +89,7 @@ def _pod_section(
     """Return a section such as ``apiServer``, without what the collection and the parts of the profile add."""
     section = compared.SECTIONS[pod]
     own_flags = {pair for part in parts for pair in part.flags.get(pod, {}).items()}
-    own_flags.add((orderly_stop.FLAG, orderly_stop.PERIOD))
+    own_flags.update(orderly_stop.FLAGS.items())
     pairs = [pair for pair in arguments(recorded.get("extraArgs")) if pair not in own_flags]
     volumes = [
         volume for volume in recorded.get("extraVolumes") or () if not volume["name"].startswith(constants.OWN_VOLUME)

@@ -59,7 +59,8 @@ CODES = {
         "Another kubeadm, or the Helm of another run, is running on the host.", "Wait until it ends, and run again."
     ),
     "KubeadmUpgrade": Code(
-        "`kubeadm upgrade` failed.", "Correct the cause that kubeadm prints, and run the same command again."
+        "`kubeadm upgrade` failed, or a new pod of the control plane did not become healthy.",
+        "Correct the cause in the message, and run the same command again.",
     ),
     "KubeletNotRunning": Code(
         "The kubelet does not run, but it has to start etcd.", "Start it with `systemctl start kubelet`."

@@ -21,7 +21,7 @@ def test_pod_gets_its_old_manifest_back():
 
     def change(text):
         return guarded.change(
-            "example",
+            ["example"],
             0,
             write=lambda: not manifests.append(text),
             works=lambda _since: manifests[-1] != "bad",
