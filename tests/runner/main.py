@@ -26,6 +26,7 @@ from .selection import (
     part_of,
     select,
     suite_of,
+    unit_files_with_ansible,
 )
 
 MARKS_OF_CI = "not on_demand"
@@ -98,13 +99,14 @@ def _run_ci(files: list[str]) -> Iterator[Result]:
     yield from checks
     if any(result.failed for result in checks):
         return
-    build = _prepare("lab-build")
-    yield build
-    if build.failed:
+    builds = run([make("lab-build"), job_for("sanity"), job_for("docs")], at_once=2)
+    yield from builds
+    if any(result.failed for result in builds if result.name == "lab-build"):
         return
-    jobs = [job_for(name, MARKS_OF_CI) for name in (*SUITES_WITHOUT_HOSTS, "sanity", "docs")]
+    jobs = [job_for(name, MARKS_OF_CI) for name in SUITES_WITHOUT_HOSTS]
     if tries_newest:
-        jobs.insert(0, with_newest_ansible(Job("unit", pytest_command(["unit"], MARKS_OF_CI), {"UNIT_EXAMPLES": "1"})))
+        command = pytest_command(unit_files_with_ansible(), MARKS_OF_CI)
+        jobs.append(with_newest_ansible(Job("unit", command, {"UNIT_EXAMPLES": "1"})))
     yield from run(jobs, at_once=2)
     # Nothing runs beside the clusters, because etcd loses its leader on a busy machine.
     for is_newest, group in itertools.groupby(files, lambda file: tries_newest and file in FILES_WITH_NEWEST_ANSIBLE):

@@ -23,6 +23,10 @@ CLUSTER_FILES_OF_CI = [
 UNDIVIDED = [*CHECKS, *SUITES_WITHOUT_HOSTS, "docs", "sanity"]
 """`make test-all` runs each of these as a whole, and all other suites file by file."""
 
+_USES_ANSIBLE = re.compile(
+    r"from ansible\.|ansible-playbook|plugins\.(action|callback|filter|lookup)|helpers\.(ansible_core|role_variables)"
+)
+
 
 class UsageError(Exception):
     """The input is wrong, so nothing runs."""
@@ -30,6 +34,12 @@ class UsageError(Exception):
 
 def suite_of(name: str) -> str:
     return name.partition("/")[0]
+
+
+def unit_files_with_ansible() -> list[str]:
+    """Return the unit tests that use Ansible's controller. The others test decisions, and code that runs on hosts."""
+    files = (path for path in TESTS.glob("unit/**/test_*.py") if _USES_ANSIBLE.search(path.read_text()))
+    return sorted(str(path.relative_to(TESTS)) for path in files)
 
 
 def select(suites: str) -> list[str]:

@@ -21,6 +21,7 @@ WITHOUT_HOSTS = ["etcd/test_a.py", "kubeadm/test_a.py", "integration/test_a.py"]
 UNIT, FIRST, SECOND, RELEASE = "unit/test_a.py", "backup/test_a.py", "backup/test_b.py", "release/test_a.py"
 FILES = [UNIT, *WITHOUT_HOSTS, *CLUSTER_FILES, FIRST, SECOND, RELEASE]
 CHECKS = {UNIT, "lint", "types", "newest-ansible"}
+BUILDS = {"lab-build", "sanity", "docs"}
 
 TEST = """
 import atexit, os, pathlib, signal, time, pytest
@@ -74,7 +75,7 @@ def clone(tmp_path):
     write(folder / "Makefile", MAKEFILE)
     write(folder / "pytest.ini", "[pytest]\naddopts = --import-mode=importlib --assert=plain -p xdist.plugin\n")
     for name in FILES:
-        write(folder / "tests" / name, TEST.format(name=name))
+        write(folder / "tests" / name, TEST.format(name=name) + "# ansible-playbook\n")
     write(folder / "tests/sanity/run.py", SANITY)
     shutil.copytree(ROOT / "tests/runner", folder / "tests/runner")
     (folder / "tests/shared").mkdir()
@@ -109,10 +110,10 @@ def test_ci_runs_checks_then_suites_without_hosts_then_clusters_without_the_cach
     tests = dict.fromkeys(WITHOUT_HOSTS, "assert os.environ['PYTHONPATH'].endswith('tests/lab/bytecode')")
     tests |= dict.fromkeys(CLUSTER_FILES, "assert not {'PYTHONPATH', 'LAB_BYTECODE'} & set(os.environ)")
     done = run(clone, tests=tests)
-    assert done.end == (0, f"{10 + len(CLUSTER_FILES)} passed, 0 failed")
+    assert done.end == (0, f"{11 + len(CLUSTER_FILES)} passed, 0 failed")
     assert set(done.ran[:4]) == CHECKS
-    assert done.ran[4] == "lab-build"
-    assert set(done.ran[5:11]) == {UNIT, *WITHOUT_HOSTS, "sanity", "docs"}
+    assert set(done.ran[4:7]) == BUILDS
+    assert set(done.ran[7:11]) == {UNIT, *WITHOUT_HOSTS}
     assert done.ran[11:] == CLUSTER_FILES
     assert f"collected {len(CLUSTER_FILES) - len(NEWEST_FILES)} items" in done.output
 
@@ -123,9 +124,10 @@ def test_ci_runs_unit_tests_and_a_build_with_the_newest_ansible_unless_a_version
     write(program, f'#!/bin/sh\necho "$@" >>.cache/newest\nexec {sys.executable} -m pytest "$@"\n')
     program.chmod(0o755)
     write(clone / ".cache/newest", "")
+    write(clone / "tests/unit/test_pure.py", "def test_it(): pass")
     assert run(clone, ANSIBLE_CORE=chosen).code == 0
     paths = re.findall(r"tests/(\S+)", (clone / ".cache/newest").read_text())
-    assert paths == [file.removesuffix("/test_a.py") for file in expected]
+    assert paths == expected
 
 
 def test_python_that_is_too_old_for_the_newest_ansible_is_refused():
@@ -141,11 +143,13 @@ def test_ci_reverses_the_cluster_files_and_counts_each(clone):
     assert [done.table[file] for file in CLUSTER_FILES[:3]] == [(0, 1, 0), (0, 0, 1), (1, 0, 0)]
 
 
-@pytest.mark.parametrize(("target", "passed"), [("lint", 3), ("newest-ansible", 3), ("lab-build", 4)])
-def test_ci_stops_after_a_failed_check_or_build(clone, target, passed):
+@pytest.mark.parametrize(
+    ("target", "ran"), [("lint", CHECKS), ("newest-ansible", CHECKS), ("lab-build", CHECKS | BUILDS)]
+)
+def test_ci_stops_after_a_failed_check_or_build(clone, target, ran):
     done = run(clone, FAILING=target)
-    assert set(done.ran) == {*CHECKS, target}
-    assert done.end == (1, f"{passed} passed, 1 failed")
+    assert set(done.ran) == ran
+    assert done.end == (1, f"{len(ran) - 1} passed, 1 failed")
 
 
 @pytest.mark.parametrize(
