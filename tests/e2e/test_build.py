@@ -10,8 +10,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from orderly_stop import expect_no_request_is_cut_off
 import states
+from orderly_stop import expect_no_request_is_cut_off
 from secrecy import expect_all_kinds_of_secrets
 from support import (
     CONTROL_PLANES,

@@ -102,6 +102,6 @@ def test_proxy_keeps_the_connections_to_its_only_api_server(upgraded):
 @hardened
 def test_api_server_of_a_new_and_of_an_upgraded_cluster_stops_by_itself_with_open_watches(built, upgraded):
     for cluster in (built, upgraded):
-        assert ORDERLY_STOP <= {*cluster.flags}
+        assert {*cluster.flags} >= ORDERLY_STOP
     process = host(CONTROL_PLANE).check_output("pgrep -x kube-apiserver")
     host(CONTROL_PLANE).check_output(f"kill {process}; timeout 25 tail --pid={process} --follow /dev/null")
