@@ -54,6 +54,23 @@ def test_check_mode_only_prints_the_plan(target: str) -> None:
     assert set(kubelets().values()) == {older_release().tag}
 
 
+def test_all_pods_of_a_host_return_to_their_version_if_a_new_one_does_not_start(target: str) -> None:
+    """An image without the program takes the place of the new scheduler."""
+    machine, tag = host("cp1"), "ctr --namespace k8s.io images tag --force"
+    scheduler, proxy = (f"registry.k8s.io/{name}:v{target}" for name in ("kube-scheduler", "kube-proxy"))
+    manifests = machine.check_output("cat /etc/kubernetes/manifests/*")
+    machine.check_output(f"{tag} {scheduler} lab/kept:1 && {tag} {proxy} {scheduler}")
+    try:
+        with Writer("failed-upgrade") as writer:
+            run = upgrade(target)
+    finally:
+        machine.check_output(f"{tag} lab/kept:1 {scheduler}")
+    assert "[KubeadmUpgrade]. The previous pods are restored, and are healthy again" in run.output, run.output
+    assert machine.check_output("cat /etc/kubernetes/manifests/*") == manifests
+    assert older_release().tag in machine.check_output("curl -sk https://127.0.0.1:6443/version")
+    assert writer.longest_gap < 2
+
+
 def test_upgrades_the_cluster_while_a_client_writes(target: str, request: pytest.FixtureRequest) -> None:
     node = f"/api/v1/nodes/{CORDONED}"
     api().request("PATCH", node, {"spec": {"unschedulable": True}}, "application/merge-patch+json")
@@ -73,6 +90,7 @@ def test_upgrades_the_cluster_while_a_client_writes(target: str, request: pytest
         )
     succeed(run)
     assert writer.lost() == writer.wrong == []
+    assert writer.longest_gap < 2
     assert max(waits) < 5
     assert kubelets() == dict.fromkeys(NODES, f"v{target}")
     cordoned = {
