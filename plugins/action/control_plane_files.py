@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import file_transfer
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame.action import refuse
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.inventory import Inventory
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site.effective import entry
@@ -34,5 +34,5 @@ class ActionModule(HostAction):
             request = self._execute_module(task_vars=task_vars)
             if request.get("failed"):
                 return {**result, **request}
-            result["envelope"] = files.seal(secret_files, request["public_key"])
+            result["envelope"] = file_transfer.seal(secret_files, request["public_key"])
         return result

@@ -150,11 +150,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json impo
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import membership
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
-from ansible_collections.kubeadm.ha.plugins.module_utils._facts import cluster_facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import network_facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import (
     awaited_pods,
     blocked_network,
@@ -187,6 +185,9 @@ def etcd_members(external: dict[str, Any]) -> list[dict[str, Any]]:
 
 def external_problems(external: dict[str, Any]) -> list[Problem]:
     """The problem that external etcd has no quorum, as seen from this host. It may not reach all members."""
+    from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import external as external_etcd
+    from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import probe as etcd_probe
+
     files = pki.etcd_client_files(external)
     found = etcd_probe.look(external["endpoints"], *files, external_etcd.PREFIX, 3.0)
     answers = [external_etcd.Answer.from_dict(answer) for answer in found["answers"].values()]
@@ -236,10 +237,25 @@ def ca_hash() -> str | None:
         return None
 
 
+def api_state() -> dict[str, Any]:
+    """Whether this host's API server ``answers``, with the ``nodes``, ``dns`` and ``network``, or the ``error``."""
+    try:
+        api = kube_api.local_admin(5.0)
+        nodes = api.nodes()
+        return {
+            "answers": True,
+            "nodes": {node["metadata"]["name"]: kube_api.describe_node(node) for node in nodes},
+            "dns": cluster_dns.describe(api.get(cluster_dns.PODS)["items"], nodes),
+            "network": network_facts.cluster_network(api),
+        }
+    except RequestFailed as error:
+        return {"answers": False, "error": str(error)}
+
+
 def look(options: dict[str, Any]) -> tuple[dict[str, Any], list[Problem]]:
     """The current state of the cluster, and its problems."""
     problems = []
-    api = cluster_facts.api_state(None)
+    api = api_state()
     nodes = api.get("nodes", {})
     if not api["answers"]:
         subject, action = "API server of this host", "See the kubelet's journal on this host."

@@ -81,17 +81,17 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import age
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported, require_cryptography
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import sealing
-from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import file_transfer, files
 
 
 def run_state(module: AnsibleModule) -> dict[str, Any]:
     options = module.params
     if options["state"] == "exported":
-        return files.export(options["receivers"])
+        return file_transfer.export(options["receivers"])
     if options["state"] != "present":  # the action plugin does the rest of "sealed"
         return {"public_key": "" if module.check_mode else sealing.request(files.KEY)}
     with alone(module.check_mode):
-        replacement = files.Replacement(options["files"])
+        replacement = file_transfer.Replacement(options["files"])
         if not module.check_mode:
             replacement.apply(options["envelope"])
     return {"changed": bool(replacement.paths), "diff": replacement.diffs}

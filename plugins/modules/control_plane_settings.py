@@ -135,7 +135,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane 
 )
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers, stopped_pods
-from ansible_collections.kubeadm.ha.plugins.module_utils._security import files
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import file_transfer, files
 
 API_SERVER = constants.CONTROL_PLANE_PODS[0]
 PKI = f"{constants.KUBERNETES}/pki"
@@ -148,7 +148,7 @@ class ControlPlane:
         self._host, self._seconds = api_servers.own_name(), float(module.params["timeout_seconds"])
         self._cluster: dict[str, Any] = module.params["cluster"]
         self._module, self._kubeadm = module, Kubeadm(module, lock)
-        self._files = files.Replacement(module.params["files"])
+        self._files = file_transfer.Replacement(module.params["files"])
         self._diffs: list[dict[str, str]] = []
 
     def settle(self) -> dict[str, Any]:
@@ -314,7 +314,7 @@ def main() -> None:
                 found += [one for one in added_by_hand(cluster, own) if one.setting in removed]
             diffs = [difference(one.setting, one.found, one.wanted) for one in found]
             diffs += [change.diff() for change in _patch_changes(module, "kube-", "etcd", patches.COREDNS)]
-            diffs += files.Replacement(module.params["files"]).diffs
+            diffs += file_transfer.Replacement(module.params["files"]).diffs
             module.exit_json(changed=bool(diffs), pods=[], diff=diffs)
         with alone(check_mode=False) as lock:
             result = ControlPlane(module, lock).settle()

@@ -104,7 +104,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal, refuse
 from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import manifest_rewrite, pod_restart
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import client as etcd
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir, membership, space
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import data_dir, initial_state, membership, space
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import join as etcd_join
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import static_pod as etcd_pod
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.cluster import EtcdCluster
@@ -168,7 +168,7 @@ class StaticPod:
 
 def start(pod: StaticPod, initial_cluster: str, check_mode: bool) -> str | None:
     """Start this member of a new cluster, or continue an interrupted start."""
-    state = etcd_pod.EXISTING if restore_record.read().get("unfinished") else etcd_pod.NEW
+    state = initial_state.EXISTING if restore_record.read().get("unfinished") else initial_state.NEW
     first_start = {"initial-cluster": initial_cluster, "initial-cluster-state": state}
     half_started = data_dir.is_half_started(pod.place.data_dir)
     if not pod.differs(first_start) and not half_started:
@@ -205,7 +205,7 @@ def keep(module: AnsibleModule, pod: StaticPod, cluster: EtcdCluster, patience: 
                 peer_url=pod.place.peer_url,
                 data=f"{pod.place.data_dir}/member",
                 start=lambda initial_cluster: pod.write(
-                    {"initial-cluster": initial_cluster, "initial-cluster-state": etcd_pod.EXISTING}
+                    {"initial-cluster": initial_cluster, "initial-cluster-state": initial_state.EXISTING}
                 ),
             )
         return reason
@@ -223,7 +223,7 @@ def keep(module: AnsibleModule, pod: StaticPod, cluster: EtcdCluster, patience: 
             cluster,
             module.run_command,
             patience,
-            lambda: pod.write({**first_start, "initial-cluster-state": etcd_pod.EXISTING}),
+            lambda: pod.write({**first_start, "initial-cluster-state": initial_state.EXISTING}),
             pod.put_back,
             full=full,
         )

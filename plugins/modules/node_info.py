@@ -429,22 +429,19 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._backup import installed as backup
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, repeated, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, reported
-from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed as coredns
 from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts, machine, preparation
 from ansible_collections.kubeadm.ha.plugins.module_utils._firewall import firewall, opening
-from ansible_collections.kubeadm.ha.plugins.module_utils._helm import releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import patch_files
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import virtual_ip_probe
-from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import record as manifest_record
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import cilium_bpf, descriptions
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import flag_check, programs
-from ansible_collections.kubeadm.ha.plugins.module_utils._offline import state as offline
-from ansible_collections.kubeadm.ha.plugins.module_utils._packages import download_check, package_check
 from ansible_collections.kubeadm.ha.plugins.module_utils._renewal import installed as renewal
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_paths
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import state as security
 from ansible_collections.kubeadm.ha.plugins.module_utils._system import node_address, timers
+
+# A host compiles each imported file in every task. What only some hosts or runs need is imported where it is used.
 
 
 def main() -> None:
@@ -487,7 +484,6 @@ def main() -> None:
     with reported(module), ThreadPoolExecutor(4) as beside:
         inspection = None
         if options["health"]:
-            # Python compiles each imported file in every run, and site.yml does not need these.
             from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.health import Inspection
 
             inspection = Inspection(beside, module.run_command, version, options["timeout_seconds"])
@@ -515,16 +511,7 @@ def main() -> None:
             from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import room
 
             found["kubelet"]["unrequested_memory"] = room.unrequested_memory(options["timeout_seconds"])
-        found |= {"coredns": {}, "manifests": {}, "releases": {}}
-        if answers:
-            api = kube_api.local_admin(options["timeout_seconds"])
-            found |= {"coredns": coredns.observe(api), "manifests": manifest_record.observe(api)}
-        if answers and (options["releases"] or options["health"]):
-            found["releases"] = releases.observe(api, options["releases"])
-        if answers and options["rolling"] and _may_get_enforcer(found, options["releases"]):
-            from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import enforcer_place
-
-            found["releases"]["enforcer_place"] = enforcer_place.observe(api)
+        found |= _installed_in_cluster(found, options) if answers else {"coredns": {}, "manifests": {}, "releases": {}}
         found["schedules"] = examining.result()
         found["health"] = inspection and inspection.finish(found["api"], json.loads(options["patches"] or "{}"))
     if found["health"]:
@@ -578,10 +565,38 @@ def main() -> None:
         certificate_timer=renewal.observe(module.run_command),
         patch_files=patch_files.observe(),
         backup=backup.observe(module.run_command),
-        offline=offline.observe(module, options["packages"]) if options["bundle"] else {},
-        unavailable={} if is_unchanged or (options["bundle"] and offline.has_apt(module)) else _unavailable(module),
+        **_software(module, is_unchanged=is_unchanged),
         **{**found, **programs.collect()},
     )
+
+
+def _installed_in_cluster(found: dict[str, Any], options: dict[str, Any]) -> dict[str, Any]:
+    """The return values ``coredns``, ``manifests`` and ``releases`` of a host whose API server answers."""
+    from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import installed as coredns
+    from ansible_collections.kubeadm.ha.plugins.module_utils._manifests import record as manifest_record
+
+    api = kube_api.local_admin(options["timeout_seconds"])
+    installed = {"coredns": coredns.observe(api), "manifests": manifest_record.observe(api), "releases": {}}
+    if options["releases"] or options["health"]:
+        from ansible_collections.kubeadm.ha.plugins.module_utils._helm import releases
+
+        installed["releases"] = releases.observe(api, options["releases"])
+    if options["rolling"] and _may_get_enforcer(found, options["releases"]):
+        from ansible_collections.kubeadm.ha.plugins.module_utils._workloads import enforcer_place
+
+        installed["releases"]["enforcer_place"] = enforcer_place.observe(api)
+    return installed
+
+
+def _software(module: AnsibleModule, *, is_unchanged: bool) -> dict[str, Any]:
+    """The return values ``offline`` and ``unavailable``."""
+    of_bundle, needs_servers = {}, not is_unchanged
+    if module.params["bundle"]:
+        from ansible_collections.kubeadm.ha.plugins.module_utils._offline import state as offline
+
+        of_bundle = offline.observe(module, module.params["packages"])
+        needs_servers = needs_servers and not offline.has_apt(module)
+    return {"offline": of_bundle, "unavailable": _unavailable(module) if needs_servers else {}}
 
 
 def _can_get_reservation(found: dict[str, Any], *, is_rolling: bool) -> bool:
@@ -599,6 +614,8 @@ def _probe_virtual_ip(options: dict[str, Any]) -> dict[str, Any] | None:
 
 
 def _unavailable(module: AnsibleModule) -> dict[str, str]:
+    from ansible_collections.kubeadm.ha.plugins.module_utils._packages import download_check, package_check
+
     # A real run updates the lists of the host soon, and would download them twice.
     packages = package_check.unavailable(module.params["packages"], fetches_lists=module.check_mode)
     return {**packages, **download_check.unavailable(module.params["programs"])}

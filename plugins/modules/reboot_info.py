@@ -78,12 +78,12 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import ChangeFailed
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Problem, Refusal
-from ansible_collections.kubeadm.ha.plugins.module_utils._facts import facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import reboot
 from ansible_collections.kubeadm.ha.plugins.module_utils._packages import apt, errors, sources
 from ansible_collections.kubeadm.ha.plugins.module_utils._packages.updates import for_security, needing_reboot
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import runtime_releases
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime.container_runtimes import CONTAINERD
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import platforms
 
 
 def updates(module: AnsibleModule, scratch: str) -> list[str]:
@@ -93,7 +93,7 @@ def updates(module: AnsibleModule, scratch: str) -> list[str]:
         ChangeFailed: the host has neither apt nor dnf.
         Refusal: the lists of packages cannot be fetched or read.
     """
-    manager = facts.package_manager()
+    manager = platforms.package_manager()
     options = apt.with_copied_lists(scratch) if manager == "apt" and module.check_mode else []
     if manager == "apt":
         try:
@@ -139,7 +139,7 @@ def main() -> None:
     with reported(module), tempfile.TemporaryDirectory(dir="/var/tmp") as scratch:
         os.chmod(scratch, 0o755)  # apt downloads as a user of its own
         found = updates(module, scratch) if module.params["updates"] or module.params["security_updates"] else []
-        with_reboot = needing_reboot(found, facts.package_manager(), module.run_command)
+        with_reboot = needing_reboot(found, platforms.package_manager(), module.run_command)
     reasons = reboot.reasons(module.run_command)
     module.exit_json(changed=False, reasons=reasons, updates=found, updates_with_reboot=with_reboot)
 

@@ -72,6 +72,8 @@ ETCD_PORTS = (ETCD_CLIENT_PORT, 2380, 2381)
 NODE_PORTS = (30000, 32767)
 
 DOWNLOADS = "/var/cache/kubeadm.ha"
+CONTAINERD_CONFIG = "/etc/containerd/config.toml"
+CONTAINERD_ORIGINAL = f"{CONTAINERD_CONFIG}.orig"
 HAPROXY = "/etc/haproxy/haproxy.cfg"
 KEEPALIVED = "/etc/keepalived/keepalived.conf"
 # Where runs keep snapshots of etcd before they change it.

@@ -19,33 +19,32 @@ MASK = "***"
 _DROPPED = ("managedFields", "images", "kubeconfig.conf", "kubectl.kubernetes.io/last-applied-configuration")
 
 # Each pattern begins with a fixed text or has a bound, so that no line of a log takes quadratic time.
+# The large ones stay texts, because most tasks import this file and scrub nothing, and compiling them is slow.
 _NAME = SECRET_WORDS + r"[\w.-]{0,40}(?![\w.-])(?<!file)(?<!path)(?<!name)(?<!dir)(?<!ref)(?<!ttl)(?<!\.go)"
 _QUOTED = r"""\\+".*?(?:\\+"|$)|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?"""
 _VALUE = rf"(?!(?:true|false|null)\b)(?:{_QUOTED}|\[[^]\n]*]?|(?:(?:bearer|basic|token) +)?\S+)"
-_SECRET_NAME = re.compile(rf"{_NAME}$", re.IGNORECASE)
+_SECRET_NAME = rf"(?i){_NAME}$"
 _BASE64 = re.compile(r"([A-Za-z0-9+/]{24,}={0,2})((?<=[A-Za-z0-9+/]{64})(?:\\n| )[A-Za-z0-9+/=]{1,23}(?![\w+/=]))?")
 _KEY = r"[A-Z0-9 ]{0,30}PRIVATE KEY[A-Z ]{0,10}-----"
-_RULES = [
-    (re.compile(pattern, re.IGNORECASE | re.MULTILINE), rf"\1{MASK}")
-    for pattern in (
-        rf"(-----BEGIN {_KEY})(?:(?s:.{{0,16384}}?)-----END {_KEY}|.+)",
-        # The kubelet logs whole containers, also those of users.
-        r"(EnvVar\{Name:[^,\n]{0,256},Value:)(?:(?s:.{0,16384}?)(?=,ValueFrom:)|.*)",
-        r"""(Environment=["']?\w+=)(?:.*\\\n)*.*""",
-        r"(eyJ)[\w-]{8,}(?:\.[\w-]+){0,4}",
-        r"(\.)(?<=[a-z0-9]{6}\.)[a-z0-9]{16}(?![a-z0-9])",
-        r"(AGE-SECRET-KEY-)\w+",
-        r"""(://)(?:[^\s/@:"]{0,256}:(?!\d+/)[^\s"]{0,512}|[^\s/@"]{1,512})(?=@)""",
-        r"""(:)(?<=\w:)[^\s/:@"]{1,256}(?=@(?!sha256:))""",
-        r"(bearer +)[\w.~+/=-]{8,}",
-        rf"""(name\\*["']?: *\\*["']?[\w.-]{{0,80}}?{_NAME}\\*["']?,? *\\*["']?value\\*["']?: *){_VALUE}""",
-        rf"""({_NAME}\\*["']?[ \t]*[=:][ \t]*){_VALUE}""",
-        rf"""(--(?!-)[\w.-]{{0,80}}?{_NAME}["']?,?(?:[ \t]+|\n *- +))(?!-){_VALUE}""",
-        r"(^[ \t]*(?:auth_pass|stats auth|user \S+ .{0,200}?password)[ \t]+).*",
-    )
-]
+# Each keeps its first group.
+_RULES = (
+    rf"(-----BEGIN {_KEY})(?:(?s:.{{0,16384}}?)-----END {_KEY}|.+)",
+    # The kubelet logs whole containers, also those of users.
+    r"(EnvVar\{Name:[^,\n]{0,256},Value:)(?:(?s:.{0,16384}?)(?=,ValueFrom:)|.*)",
+    r"""(Environment=["']?\w+=)(?:.*\\\n)*.*""",
+    r"(eyJ)[\w-]{8,}(?:\.[\w-]+){0,4}",
+    r"(\.)(?<=[a-z0-9]{6}\.)[a-z0-9]{16}(?![a-z0-9])",
+    r"(AGE-SECRET-KEY-)\w+",
+    r"""(://)(?:[^\s/@:"]{0,256}:(?!\d+/)[^\s"]{0,512}|[^\s/@"]{1,512})(?=@)""",
+    r"""(:)(?<=\w:)[^\s/:@"]{1,256}(?=@(?!sha256:))""",
+    r"(bearer +)[\w.~+/=-]{8,}",
+    rf"""(name\\*["']?: *\\*["']?[\w.-]{{0,80}}?{_NAME}\\*["']?,? *\\*["']?value\\*["']?: *){_VALUE}""",
+    rf"""({_NAME}\\*["']?[ \t]*[=:][ \t]*){_VALUE}""",
+    rf"""(--(?!-)[\w.-]{{0,80}}?{_NAME}["']?,?(?:[ \t]+|\n *- +))(?!-){_VALUE}""",
+    r"(^[ \t]*(?:auth_pass|stats auth|user \S+ .{0,200}?password)[ \t]+).*",
+)
 # The value of these is the rest of the line, and the lines that are indented below it.
-_SETTING = re.compile(rf"""[ \t-]*["']?\b[\w./-]{{0,80}}?{_NAME}["']?[ \t]*[=:](?! *(?:true|false)\b)""", re.IGNORECASE)
+_SETTING = rf"""(?i)[ \t-]*["']?\b[\w./-]{{0,80}}?{_NAME}["']?[ \t]*[=:](?! *(?:true|false)\b)"""
 _HIDDEN = re.compile(r"""\b(?:env|extraEnvs|last-applied-configuration)\\*["']? *[:=](?!\[]EnvVar)""", re.IGNORECASE)
 _NAMED = re.compile(r"""[ -]*name: *["']?([\w.-]+)["']?$""")
 
@@ -61,8 +60,8 @@ class Scrubber:
         for password in self._passwords:
             text = text.replace(password, MASK)
         text = "\n".join(_without_blocks(_without_base64(text.split("\n"))))
-        for pattern, replacement in _RULES:
-            text = pattern.sub(replacement, text)
+        for pattern in _RULES:
+            text = re.sub(pattern, rf"\1{MASK}", text, flags=re.IGNORECASE | re.MULTILINE)
         return re.sub(r"(sha256:)?[0-9a-f]{64,}", _alias, text)
 
     def document(self, value: Any) -> Any:
@@ -71,7 +70,7 @@ class Scrubber:
             # In a command line, the argument after a flag such as --password is its value.
             is_flag = [isinstance(entry, str) and entry.startswith("-") and "=" not in entry for entry in value]
             after_secret_flag = {
-                index + 1 for index, entry in enumerate(value) if is_flag[index] and _SECRET_NAME.search(entry)
+                index + 1 for index, entry in enumerate(value) if is_flag[index] and _is_secret_name(entry)
             }
             return [
                 MASK if index in after_secret_flag and not is_flag[index] else self.document(entry)
@@ -84,11 +83,15 @@ class Scrubber:
             if key.lower() in ("env", "httpheaders"):
                 named = [entry for entry in child if isinstance(entry, dict)] if isinstance(child, list) else []
                 kept[key] = [{"name": self.document(entry.get("name"))} for entry in named]
-            elif child and child is not True and _SECRET_NAME.search(str(value.get("name")) if key == "value" else key):
+            elif child and child is not True and _is_secret_name(str(value.get("name")) if key == "value" else key):
                 kept[key] = MASK
             elif key not in _DROPPED:
                 kept[key] = self.document(child)
         return kept
+
+
+def _is_secret_name(name: str) -> bool:
+    return bool(re.search(_SECRET_NAME, name))
 
 
 def _encodings(password: str) -> Iterator[str]:
@@ -154,8 +157,8 @@ def _without_blocks(lines: Iterable[str]) -> Iterator[str]:
                 yield line
             continue
         secret_key = (
-            _SETTING.match(line) or _HIDDEN.search(line) or (re.match(" *value:", line) if secret_name else None)
+            re.match(_SETTING, line) or _HIDDEN.search(line) or (re.match(" *value:", line) if secret_name else None)
         )
         block_indent, entry_column = text_column if secret_key else -1, 0
-        secret_name = bool(named and _SECRET_NAME.search(named[1]))
+        secret_name = bool(named and _is_secret_name(named[1]))
         yield f"{line[: secret_key.end()]} {MASK}" if secret_key else line

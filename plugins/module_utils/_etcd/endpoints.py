@@ -10,12 +10,14 @@ changed both, so only the endpoints are replaced.
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .._common import pod_manifest, yaml_text
 from .._common.problems import Problem
 from .client import hexadecimal
-from .external import Answer
+
+if TYPE_CHECKING:
+    from .external import Answer
 
 _FLAG = "etcd-servers"
 

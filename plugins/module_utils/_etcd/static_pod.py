@@ -16,9 +16,6 @@ from .._common.problems import Problem
 from .._kubeadm import config as kubeadm_config
 from .._kubeadm.values import arguments
 
-NEW = "new"
-EXISTING = "existing"
-
 # Such as registry.k8s.io/etcd:3.5.24-0 and quay.io/coreos/etcd:v3.5.26, also with a digest.
 _TAG = re.compile(r":v?(\d+\.\d+\.\d+)[\w.-]*(?:@\S+)?$", re.ASCII)
 
@@ -106,11 +103,6 @@ def numbers(version: str) -> tuple[int, ...]:
 def first_start_of(flags: Mapping[str, str]) -> dict[str, str]:
     """The flags of a member that etcd reads at its first start only."""
     return {name: flags[name] for name in _FIRST_START if name in flags}
-
-
-def begins_new_cluster(flags: Mapping[str, str]) -> bool:
-    """Whether a member with these flags begins a new cluster if it finds no data."""
-    return "initial-cluster" in flags and flags.get("initial-cluster-state") != EXISTING
 
 
 def moved(place: Place, flags: Mapping[str, str]) -> list[Problem]:

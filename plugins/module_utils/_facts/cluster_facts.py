@@ -17,7 +17,6 @@ from .._kubernetes import (
     bridge,
     components,
     disruptions,
-    network_policies,
     node_labels,
     proxy_mode,
     published_endpoint,
@@ -28,17 +27,14 @@ from .._kubernetes import (
 from .._kubernetes import client as kube_api
 from .._kubernetes import dns as cluster_dns
 from .._load_balancer import local_proxy
-from .._networks import calico, change
 from .._node import own_node, static_pods
-from . import pool_facts
+from . import network_facts, pool_facts
 
 _OBJECTS_OF_PHASES = (
     "/api/v1/namespaces/kube-public/configmaps/cluster-info",
     "/apis/apps/v1/namespaces/kube-system/deployments/coredns",
     "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy",
 )
-
-_CILIUM_CONFIG = "/api/v1/namespaces/kube-system/configmaps/cilium-config"
 
 
 def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets: bool = False) -> dict[str, Any]:
@@ -53,7 +49,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         - ``nodes``: by name; see ``client.describe_node``.
         - ``labels``: see ``node_labels.describe``.
         - ``finished_phases``: see ``finished_phases``; empty without a version.
-        - ``subnets``, ``etcd``, ``network``: see ``cluster_subnets``, ``cluster_etcd`` and ``cluster_network``.
+        - ``subnets``, ``etcd``, ``network``: see ``cluster_subnets``, ``cluster_etcd`` and ``network_facts``.
         - ``dns``: see ``dns.describe``.
         - ``versions``: see ``components.describe``; empty without a version.
         - ``settings``: see ``cluster_settings`` and ``pool_facts.if_used``; empty without a version.
@@ -67,7 +63,7 @@ def api_state(version: versions.Version | None, timeout: float = 5.0, *, budgets
         api = kube_api.local_admin(timeout)
         nodes = api.nodes()
         done_phases = finished_phases(api, version) if version else []
-        configuration, network = own_node.cluster_configuration(api), cluster_network(api)
+        configuration, network = own_node.cluster_configuration(api), network_facts.cluster_network(api)
         dns = cluster_dns.describe(api.get(cluster_dns.PODS)["items"], nodes)
         kube_proxy = api.find(components.KUBE_PROXY) if version else None
         running_versions = version and components.describe(configuration, api.get(components.PODS)["items"], kube_proxy)
@@ -157,7 +153,7 @@ def cluster_settings(
     kubelet_map = api.find(f"{constants.CONFIG_MAPS}/{versions.kubelet_config_map(version)}") or {}
     proxy_map = (api.find(f"{constants.CONFIG_MAPS}/kube-proxy") if kube_proxy else None) or {}
     return {
-        "kubelet": without_headers((kubelet_map.get("data") or {}).get("kubelet")),
+        "kubelet": own_node.without_headers((kubelet_map.get("data") or {}).get("kubelet")),
         "kube_proxy": (proxy_map.get("data") or {}).get("config.conf", ""),
         "record": records.read(api, constants.SETTINGS_RECORD),
         "replacement": replacement.observe(api),
@@ -190,41 +186,6 @@ def cluster_subnets(configuration: str) -> dict[str, str]:
     return {name: str(subnet) for field, name in names.items() if (subnet := yaml_text.value_at(networking, field))}
 
 
-def cluster_network(api: kube_api.KubeApi) -> dict[str, Any]:
-    """Return the recorded pod network; empty without a record.
-
-    Returns:
-        ``network`` and the names of its ``objects``. If the network ignores NetworkPolicy objects, ``ignored_policies``
-        has the names of those that exist. For the network ``bridge``, ``applied`` is ``bridge.is_applied``. For
-        Calico, it has ``calico.installation``, and the ``calico_mode`` of the last run. ``built_with_enforcer`` is
-        there if the first run has planned kube-router. For Cilium, ``xds_mode`` is how it configures Envoy, and
-        ``kept_values`` are from its start beside another network. ``change`` is the record of an unfinished change.
-
-    Raises:
-        RequestFailed: the API server does not answer.
-    """
-    data = (api.find(constants.NETWORK_RECORD) or {}).get("data") or {}
-    if "network" not in data:
-        return {}
-    network = {"network": data["network"], "objects": data.get("objects", "").splitlines()}
-    if "policies" in data:
-        network["built_with_enforcer"] = True
-    if data["network"] == "bridge":
-        network["applied"] = bridge.is_applied(api)
-    if data["network"] == "calico":
-        network |= {**calico.installation(api), "calico_mode": data.get("calico_mode", "")}
-    if data["network"] == "cilium":
-        network["xds_mode"] = ((api.find(_CILIUM_CONFIG) or {}).get("data") or {}).get("envoy-xds-mode", "")
-        if kept_values := records.read(api, change.CILIUM_VALUES):
-            network["kept_values"] = kept_values
-    if record := records.read(api, change.RECORD):
-        network["change"] = record
-    if data["network"] in network_policies.IGNORED_BY and not any(api.each(network_policies.ENFORCERS)):
-        policies = [entry["metadata"] for entry in api.get(network_policies.POLICIES)["items"]]
-        network["ignored_policies"] = sorted(f"{policy['namespace']}/{policy['name']}" for policy in policies)
-    return network
-
-
 def finished_phases(api: kube_api.KubeApi, version: versions.Version) -> list[str]:
     """Return the phases of ``INIT_PHASES`` whose objects exist in the cluster.
 
@@ -237,11 +198,3 @@ def finished_phases(api: kube_api.KubeApi, version: versions.Version) -> list[st
         *_OBJECTS_OF_PHASES,
     )
     return [phase for phase, path in dict(zip(phases.INIT_PHASES, objects)).items() if api.find(path)]
-
-
-def without_headers(configuration: str | None) -> str:
-    """Return a kubelet's configuration, or nothing if it has HTTP headers for static pods, which can be secret."""
-    if "staticPodURLHeader" not in (configuration or ""):
-        return configuration or ""
-    fields = yaml_text.load_if_valid(configuration)
-    return "" if fields is None or "staticPodURLHeader" in fields else str(configuration)

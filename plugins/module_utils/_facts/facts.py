@@ -4,6 +4,8 @@
 """Reads the state of a host: files of kubeadm, certificates, and the answers of its own API server and etcd.
 
 The plan decides what it means. No function returns a secret.
+
+A host compiles each imported file in every task, so code that only some hosts need is imported where it is used.
 """
 
 from __future__ import annotations
@@ -14,7 +16,6 @@ import glob
 import ipaddress
 import os
 import re
-import shutil
 import socket
 import time
 from collections.abc import Sequence
@@ -25,8 +26,6 @@ from .._common.files import read_each, read_text
 from .._common.https_json import RequestFailed
 from .._etcd import data_dir as etcd_data
 from .._etcd import endpoints as etcd_endpoints
-from .._etcd import probe as etcd_probe
-from .._etcd.external import FILES
 from .._kubeadm import patches
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
@@ -36,7 +35,7 @@ from .._node import certificates, etcd_protection, own_node, self_hosted, static
 from .._packages import apt
 from .._pki import files as pki
 from .._pki import x509
-from . import cluster_facts
+from .._system import platforms
 
 LOG_CUT = b"Was the raft log corrupted, truncated, or lost?"
 # Errors of bbolt, of etcd's log and of its snapshots. Those of permissions, locks and full disks are not among them.
@@ -95,15 +94,21 @@ def collect(
         - ``self_hosted``: see ``self_hosted.found``.
     """
     asked = external_etcd or {}
-    keys = look_at_certificates(tuple(asked[name] for name in FILES if name in asked))
+    keys = look_at_certificates(_client_files(asked) if asked else ())
     servers = etcd_endpoints.of_manifest(read_text(constants.POD_MANIFESTS[0]))
     found = own_node.kubeadm_files(etcd_data_dir)
-    own_etcd = None
+    own_etcd = api = None
     if constants.ETCD_MANIFEST in found:
-        own_etcd = own_node.examined_etcd(timeout, etcd_client_port, etcd_prefix, hashes=rolling)
+        from . import etcd_facts
+
+        own_etcd = etcd_facts.observe(timeout, etcd_client_port, etcd_prefix, hashes=rolling)
+    if constants.ADMIN_CONF in found:
+        from . import cluster_facts
+
+        api = cluster_facts.api_state(version, timeout, budgets=rolling)
     return {
         "address": _address(endpoint),
-        "package_manager": package_manager(),
+        "package_manager": platforms.package_manager(),
         "packages_interrupted": apt.interrupted(),
         "expired_keys": apt.expired_keys(),
         "kubeadm_files": found,
@@ -117,7 +122,7 @@ def collect(
         "cri_socket": own_node.cri_socket(version),
         "endpoint": _endpoint(endpoint, timeout),
         "endpoint_use": endpoint_use.observe() | kubespray_proxy.observe(timeout),
-        "api": cluster_facts.api_state(version, timeout, budgets=rolling) if constants.ADMIN_CONF in found else None,
+        "api": api,
         "etcd": own_etcd,
         "etcd_files": etcd_files(etcd_data_dir, silent=own_etcd is not None and not own_etcd["answers"]),
         "back_ends": back_ends(read_text(constants.HAPROXY) or ""),
@@ -132,18 +137,21 @@ def collect(
     }
 
 
+def _client_files(asked: dict[str, Any]) -> tuple[str, ...]:
+    from .._etcd.external import FILES
+
+    return tuple(asked[name] for name in FILES if name in asked)
+
+
 def _external_etcd(asked: dict[str, Any], servers: list[str], timeout: float, *, hashes: bool) -> dict[str, Any]:
     """Query the wanted endpoints, and those that the API server uses now."""
+    from .._etcd import probe as etcd_probe
+    from .._etcd.external import FILES
+
     endpoints = sorted({*asked["endpoints"], *servers})
     files = [asked[name] for name in FILES]
     found = etcd_probe.look(endpoints, *files, asked["prefix"], timeout)
     return {**found, "examined": etcd_probe.examined(found, files, asked["prefix"], timeout, hashes=hashes)}
-
-
-def package_manager() -> str:
-    """The Ansible module that installs packages on this host; ``auto`` for an unknown package manager."""
-    tools = {"apt": "apt-get", "dnf": "dnf", "yum": "yum", "zypper": "zypper"}
-    return next((name for name, tool in tools.items() if shutil.which(tool)), "auto")
 
 
 def _address(endpoint: str | None) -> str | None:
@@ -279,7 +287,7 @@ def kubelet() -> dict[str, Any]:
         "names": [] if kubelet_is_outdated(flags_file) else sorted(running),
         "values": {name: value for name, value in running.items() if name != "manifest-url-header"},
         "flags": read_text(flags_file),
-        "configuration": cluster_facts.without_headers(read_text(constants.KUBELET_CONFIGURATION)),
+        "configuration": own_node.without_headers(read_text(constants.KUBELET_CONFIGURATION)),
         "restarts": kubelet_is_outdated(),
         "patched": patches.kubelet_fields(),
         "patch": read_text(f"{patches.FOLDER}/{patches.OF_NODE}"),

@@ -12,7 +12,7 @@ from typing import Any
 
 from .._common import constants, names
 from .._common.https_json import Document, RequestFailed
-from .._kubernetes import pool_rules, pools, records
+from .._kubernetes import records
 from .._kubernetes.client import KubeApi
 from .._system import commands
 
@@ -23,6 +23,8 @@ def observe(api: KubeApi) -> dict[str, Any]:
     Raises:
         RequestFailed: the API server does not answer.
     """
+    from .._kubernetes import pool_rules, pools  # most clusters have no pools
+
     record = records.read(api, pools.RECORD)
     return {
         "record": record,

@@ -18,7 +18,7 @@ from typing import Any
 from .._common.changes import Change, ChangeFailed
 from .._common.files import read_text, write_atomic
 from .._common.problems import Failure
-from . import firewalld, ufw
+from . import ufw
 from .request import Edit, Request, Runner, output
 
 RECORD = "/var/lib/kubeadm.ha/firewall.json"
@@ -44,6 +44,8 @@ def changes(run: Runner, request: Request, *, closes: bool = False) -> list[Chan
     Raises:
         ChangeFailed: a firewall does not answer, or the record is damaged.
     """
+    from . import firewalld  # node_info needs it only on a host with a record
+
     recorded, owned = _record()
     firewalld_edit = firewalld.needed_edit(run, request, owned, closes=closes)
     edits = {"firewalld": firewalld_edit, "ufw": ufw.needed_edit(run, request, closes=closes)}

@@ -16,14 +16,13 @@ from typing import Any
 
 from .._common import repeated
 from .._common.https_json import Document, NoAnswer, RequestFailed
-from .._common.problems import CLUSTER, Problem
 from .._kubernetes import client as kube_api
-from .._kubernetes import disruptions, dns
+from .._kubernetes import disruptions
 from .._kubernetes import pods as pod_state
 from .._kubernetes.client import KubeApi
 from .._load_balancer import kube_vip
 from .._networks import descriptions
-from . import components, permissions, preset_probes, stuck_pods
+from . import components, permissions, preset_probes, services, stuck_pods
 
 ASKED_KUBELETS = 32
 """In a large cluster, each API server asks this many kubelets. A firewall makes each request wait for its timeout."""
@@ -70,7 +69,7 @@ class Cluster:
         forbidden: see ``permissions.forbidden``.
         dns_service: what is wrong with the Service of cluster DNS, or empty.
         kubelet_settings: by node, the configuration with which its kubelet runs, as JSON; empty if unknown.
-        dns_policies: see ``policies_for_dns``.
+        dns_policies: see ``services.policies_for_dns``.
         stuck, full: see ``stuck_pods.observe``.
         token_keys: the IDs of the keys with which this API server verifies tokens; none if it does not publish them.
         old_apis: see ``deprecated_apis``; empty unless an upgrade is due.
@@ -132,7 +131,7 @@ def observe(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
         config_maps = sorted({name for pod in critical for name in pod.config_maps})
         stuck, full = stuck_pods.observe(api, {name: nodes[name] for name in ready_nodes})
         cluster = Cluster(
-            dns_policies=policies_for_dns(api),
+            dns_policies=services.policies_for_dns(api),
             waiting_claims=[*preset_probes.waiting_claims(api)],
             lost_volumes=[*preset_probes.lost_volumes(api)],
             closed_ports=preset_probes.closed_ports(api, {pod.name.partition("/")[0] for pod in critical}, sample),
@@ -153,7 +152,7 @@ def observe(api: KubeApi, *, before_upgrade: bool = False) -> dict[str, Any]:
             aggregated=dict(_unavailable_aggregated_apis(api)),
             webhooks=[*_without_backend(api, hooks)],
             forbidden=[*permissions.forbidden(api)],
-            dns_service=dns_service(api),
+            dns_service=services.dns_service(api),
             requests=_undecided_certificate_requests(api),
             budgets=[*_exhausted_budgets(api, {*ready_nodes})],
             kubelets={name: future.result() for name, future in kubelets.items()},
@@ -194,41 +193,6 @@ def deprecated_apis(metrics: str) -> dict[str, int]:
         for labels in (dict(re.findall(r'(\w+)="([^"]*)"', row)) for row in rows)
         if labels.get("removed_release")
     }
-
-
-def dns_service(api: KubeApi) -> str:
-    """Return what keeps the Ready pods of cluster DNS from getting requests, or empty.
-
-    Their Service is found by its port, because other tools use other names for it.
-    """
-    if not any(map(kube_api.is_ready, api.get(dns.PODS)["items"])):
-        return ""
-    services = api.get("/api/v1/namespaces/kube-system/services")["items"]
-    names = [
-        service["metadata"]["name"]
-        for service in services
-        if any(port["port"] == 53 for port in service["spec"].get("ports", ()))
-    ]
-    if not names:
-        return "none"
-    return "" if any(_has_backend(api, "kube-system", name) for name in names) else "one that selects no Ready pod"
-
-
-def policies_for_dns(api: KubeApi) -> list[str]:
-    """Return the network policies that limit who reaches cluster DNS. A rule for all namespaces admits no nodes."""
-    names = []
-    for policy in api.each("/apis/networking.k8s.io/v1/namespaces/kube-system/networkpolicies"):
-        selector = disruptions.selector_of(policy["spec"].get("podSelector") or {})
-        selected = dns.PODS + urllib.parse.quote(f",{selector}" if selector else "")
-        if "Ingress" in policy["spec"]["policyTypes"] and any(api.each(selected)):
-            names.append(f"kube-system/{policy['metadata']['name']}")
-    return names
-
-
-def without_dns_service(found: str) -> list[Problem]:
-    action = f"Restore it, or run `kubeadm init phase addon coredns --config FILE`. {permissions.SEE}"
-    expected = "one for the pods of cluster DNS"
-    return [Problem(CLUSTER, "Service kube-system/kube-dns", found, expected, action, "ClusterDNS")] if found else []
 
 
 def _abnormal_conditions(node: Document) -> Iterator[tuple[str, str]]:
@@ -310,7 +274,7 @@ def _webhooks(api: KubeApi) -> Iterator[tuple[str, Document]]:
 def _without_backend(api: KubeApi, hooks: Collection[tuple[str, Document]]) -> Iterator[dict[str, Any]]:
     for configuration, hook in hooks:
         service = hook["clientConfig"].get("service")
-        if service and not _has_backend(api, service["namespace"], service["name"]):
+        if service and not services.has_backend(api, service["namespace"], service["name"]):
             yield {
                 "name": hook["name"],
                 "configuration": configuration,
@@ -318,14 +282,6 @@ def _without_backend(api: KubeApi, hooks: Collection[tuple[str, Document]]) -> I
                 "rejects": hook["failurePolicy"] == "Fail",
                 "pods": any(map(_is_for_pods, hook.get("rules") or ())),
             }
-
-
-def _has_backend(api: KubeApi, namespace: str, name: str) -> bool:
-    service = api.find(f"/api/v1/namespaces/{namespace}/services/{name}")
-    if not service or not service["spec"].get("selector"):  # without one, its backends are outside of the cluster
-        return service is not None
-    endpoints = api.find(f"/api/v1/namespaces/{namespace}/endpoints/{name}") or {}
-    return any(subset.get("addresses") for subset in endpoints.get("subsets") or ())
 
 
 def _is_for_pods(rule: Document) -> bool:

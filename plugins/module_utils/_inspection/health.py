@@ -1,7 +1,10 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Collect the return value ``health`` of ``node_info``, which the health report and rolling operations need."""
+"""Collect the return value ``health`` of ``node_info``, which the health report and rolling operations need.
+
+The code that only control planes need is imported where it is used, so that other hosts do not compile it.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,7 @@ from typing import Any
 from .._common import versions
 from .._common.https_json import RequestFailed
 from .._kubernetes import client as kube_api
-from . import cluster, host, rewrites
+from . import host
 
 
 class Inspection:
@@ -34,6 +37,8 @@ class Inspection:
         """
         if not api_state or not api_state["answers"]:
             return {"cluster": None, "error": "", "host": self._host.result()}
+        from . import rewrites
+
         by_hand = self._pool.submit(rewrites.describe, kube_api.local_admin(self._timeout), patches)
         health = {**self._cluster(api_state), "host": self._host.result()}
         with contextlib.suppress(RequestFailed):  # the state of the cluster has this error, too
@@ -41,6 +46,8 @@ class Inspection:
         return health
 
     def _cluster(self, api_state: Mapping[str, Any]) -> dict[str, Any]:
+        from . import cluster
+
         present = [versions.find(text) for text in api_state["versions"]["control_planes"].values()]
         is_older = any(version and version.minor < self._version.minor for version in present)
         try:

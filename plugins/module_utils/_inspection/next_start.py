@@ -16,7 +16,7 @@ from collections.abc import Collection, Iterator
 from .._common import constants, yaml_text
 from .._common.files import read_text
 from .._common.problems import Problem
-from .._load_balancer import kube_vip, virtual_ip_probe
+from .._load_balancer import virtual_ip_probe
 from .._node import static_pods
 from .._system import commands, logind, settings, sysctls, systemd
 from . import kubelet_start
@@ -143,6 +143,8 @@ def _static_pods() -> Iterator[Problem]:
 
 def _kube_vip() -> Iterator[Problem]:
     if manifest := read_text(virtual_ip_probe.KUBE_VIP_MANIFEST):
+        from .._load_balancer import kube_vip  # most hosts have none, and need not compile it
+
         path = static_pods.host_path_of(manifest, constants.ADMIN_CONF)
         if any(_changed_since_start(path, pid) for pid in kube_vip.processes()):
             yield _unread_credentials(kube_vip.POD, path)

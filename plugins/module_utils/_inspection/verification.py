@@ -13,7 +13,7 @@ from .._common.problems import CLUSTER, Problem, some
 from .._kubernetes import leaders
 from .._kubernetes.client import KubeApi
 from .._node import own_node
-from . import cluster, components, probes
+from . import components, probes, services
 
 _PROBE_SECONDS = 3.0
 
@@ -35,7 +35,7 @@ def check(
     needed = [*filter(components.is_kube_proxy, pods), *(pod for pod in crashed if pod.static)]
     warnings = [*components.not_ready(pod for pod in pods if not pod.static and not pod.starting and pod not in needed)]
     errors = [*leaders.missing(components.without_leader(api)), *components.not_ready(needed)]
-    errors += cluster.without_dns_service(cluster.dns_service(api))
+    errors += services.without_dns_service(services.dns_service(api))
     probe_errors, _unprobed = probes.send(_PROBE_SECONDS) if with_network else ({}, "")
     for kind, results in probe_errors.items():
         relevant = {
@@ -43,7 +43,7 @@ def check(
         }
         for problem in probes.problems(own_node.identity() or CLUSTER, kind, relevant):
             is_silence = kind in (probes.DNS, probes.POD) and not problem.found.startswith(probes.WRONG_ANSWER)
-            if is_silence and (policies := cluster.policies_for_dns(api)):
+            if is_silence and (policies := services.policies_for_dns(api)):
                 action = f"A network policy ({some(policies)}) may keep hosts from cluster DNS. Try it from a pod."
                 warnings.append(replace(problem, action=action))
             else:

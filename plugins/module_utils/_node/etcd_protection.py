@@ -20,7 +20,7 @@ from functools import partial
 from .._common import constants
 from .._common.changes import Change, file_change
 from .._common.files import read_text
-from .._etcd import static_pod as etcd_pod
+from .._etcd import initial_state
 from .._system import systemd, timers
 from . import static_pods
 
@@ -64,7 +64,8 @@ WantedBy=multi-user.target
 def begins_new_cluster(manifest: str) -> bool:
     """Whether a member with this manifest begins a new cluster if it finds no data."""
     # etcd refuses a flag beside its variable, so such a manifest is left to its author.
-    return etcd_pod.begins_new_cluster(static_pods.flags_of(manifest)) and "ETCD_INITIAL_CLUSTER_STATE" not in manifest
+    has_variable = "ETCD_INITIAL_CLUSTER_STATE" in manifest
+    return initial_state.begins_new_cluster(static_pods.flags_of(manifest)) and not has_variable
 
 
 def is_missing(manifest: str) -> bool:

@@ -13,7 +13,6 @@ from .._common import constants, https_json, versions, yaml_text
 from .._common.files import read_text
 from .._common.https_json import Document, RequestFailed
 from .._etcd import client as etcd
-from .._etcd import examination
 from .._kubernetes import client as kube_api
 from .._kubernetes import kubeconfig
 from .._pki import files as pki
@@ -103,18 +102,6 @@ def etcd_state(timeout: float, port: int = constants.ETCD_CLIENT_PORT, prefix: s
     return {**state, "answers": True}
 
 
-def examined_etcd(timeout: float, port: int, prefix: str | None, *, hashes: bool) -> dict[str, Any]:
-    """Return ``etcd_state`` with the data and the links of each member; see ``examination``."""
-    state = etcd_state(timeout, port, prefix)
-    if not state["answers"]:
-        return state
-    listed = [etcd.Member.from_dict(member) for member in state["members"]]
-    context = etcd.local_context()
-    members = examination.examine(listed, context, timeout, prefix=prefix or etcd.PREFIX, hashes=hashes)
-    unreachable = examination.unreachable(listed, context)
-    return {**state, "members": [member.as_dict() for member in members], "unreachable": unreachable}
-
-
 def cluster_configuration(api: kube_api.KubeApi) -> str:
     """Return kubeadm's ClusterConfiguration in the cluster, as YAML; empty if there is none.
 
@@ -122,3 +109,11 @@ def cluster_configuration(api: kube_api.KubeApi) -> str:
         RequestFailed: the API server does not answer.
     """
     return str(((api.find(constants.KUBEADM_CONFIG) or {}).get("data") or {}).get("ClusterConfiguration", ""))
+
+
+def without_headers(configuration: str | None) -> str:
+    """Return a kubelet's configuration, or nothing if it has HTTP headers for static pods, which can be secret."""
+    if "staticPodURLHeader" not in (configuration or ""):
+        return configuration or ""
+    fields = yaml_text.load_if_valid(configuration)
+    return "" if fields is None or "staticPodURLHeader" in fields else str(configuration)

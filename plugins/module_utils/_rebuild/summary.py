@@ -11,10 +11,10 @@ import socket
 from typing import Any
 
 from .._common import constants
-from .._facts import cluster_facts
 from .._kubernetes import records
 from .._kubernetes.network_policies import ENFORCER
 from .._networks import change
+from .._node import own_node
 from .._pki import x509
 from .._security import keys
 from .._snapshot import contents, database
@@ -74,7 +74,7 @@ def of_data(data: contents.View) -> dict[str, Any]:
         "authorities": _public_key_hashes(authentication.get("client-ca-file", "")),
         "front_proxies": _public_key_hashes(authentication.get("requestheader-client-ca-file", "")),
         "cluster": config_maps.get("kubeadm-config", {}).get("ClusterConfiguration", ""),
-        "kubelet": cluster_facts.without_headers(kubelet),
+        "kubelet": own_node.without_headers(kubelet),
         "kube_proxy": config_maps.get("kube-proxy", {}).get("config.conf", ""),
         "kube_proxy_image": values.get("daemonsets/kube-system/kube-proxy"),
         "has_dns": "deployments/kube-system/coredns" in values,

@@ -10,8 +10,8 @@ from __future__ import annotations
 
 import re
 
-from .._common.files import read_text
-from . import runtime_files
+from .._common import constants
+from .._common.files import WRITTEN, read_text
 
 _MIRROR = re.compile(r"""(?ms)^[ \t]*\[[^\n]*\.registry\.mirrors\.["']?([^"'\]\n]+)["']?](.*?)(?=^[ \t]*\[\w|\Z)""")
 _URL = re.compile(r"""["']([^"'\n]+)["']""")
@@ -21,10 +21,10 @@ _DEFAULT_URLS = ["https://registry-1.docker.io"]
 
 def observe() -> dict[str, list[str]]:
     """Return the registries that have such mirrors (``present``), and those of them that a run would keep."""
-    text = read_text(runtime_files.CONTAINERD_CONFIG) or ""
+    text = read_text(constants.CONTAINERD_CONFIG) or ""
     present = kept = _registries(text)
-    if present and text.startswith(runtime_files.HEADER):
-        kept = present & _registries(read_text(runtime_files.CONTAINERD_ORIGINAL) or "")
+    if present and text.startswith(f"{WRITTEN}\n"):
+        kept = present & _registries(read_text(constants.CONTAINERD_ORIGINAL) or "")
     return {"present": sorted(present), "kept": sorted(kept)}
 
 

@@ -17,6 +17,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from .._common import constants
 from .._common.problems import CLUSTER, Problem, refuse
 from . import toml
 from .container_runtimes import CONTAINERD, CRIO, DOCKER, Mirror, Mirrors, RuntimeVersion, has_table, socket_path
@@ -26,8 +27,8 @@ Settings = dict[str, Any]
 
 HEADER = "# Written by kubeadm.ha.\n"
 CRICTL = "/etc/crictl.yaml"
-CONTAINERD_CONFIG = "/etc/containerd/config.toml"
-CONTAINERD_ORIGINAL = "/etc/containerd/config.toml.orig"
+CONTAINERD_CONFIG = constants.CONTAINERD_CONFIG
+CONTAINERD_ORIGINAL = constants.CONTAINERD_ORIGINAL
 CONTAINERD_DROP_INS = "/etc/containerd/conf.d/*.toml"
 CONTAINERD_HOSTS = "/etc/containerd/certs.d"
 CRIO_PACKAGE_CONFIG = "/etc/crio/crio.conf.d/10-crio.conf"

@@ -21,17 +21,14 @@ from .._common import constants, wait
 from .._common.files import read_text
 from .._common.https_json import RequestFailed
 from .._common.problems import CLUSTER, Problem, Refusal, some
-from .._control_plane import pod_restart
 from .._kubernetes import client as kube_api
-from .._node import api_servers, static_pods, stopped_pods
-from .._system import systemd
+from .._node import static_pods, stopped_pods
 from . import keys
 
 FLAG = "encryption-provider-config"
 
 _API_SERVER = constants.CONTROL_PLANE_PODS[0]
 _LOADED = re.compile(r'^apiserver_encryption_config_controller_last_config_info\{.*\bhash="sha256:(\w+)".*} 1$', re.M)
-_RELOAD_SECONDS = 75.0  # an API server reads the file once a minute
 _PREFIX = re.compile(rb"k8s:enc:(\w+):v\d+:([^:]{1,253}):")
 _PAGE, _WRITERS, _ATTEMPTS = 100, 8, 3
 
@@ -69,7 +66,7 @@ class Keyring:
 
 
 def observe() -> Keyring:
-    flags, keys_by_file, damaged = _flags(), {}, ""
+    flags, keys_by_file, damaged = server_flags(), {}, ""
     for path in (constants.ENCRYPTION_FILE, keys.RETIRED):
         try:
             keys_by_file[path] = keys.read(path)
@@ -78,7 +75,7 @@ def observe() -> Keyring:
     active_keys = keys_by_file[constants.ENCRYPTION_FILE]
     digests = {label: hashlib.sha256(secret.encode()).hexdigest()[:8] for label, secret in active_keys.items()}
     configuration = flags.get(FLAG, "") if flags else None
-    confirmed = configuration == constants.ENCRYPTION_FILE and os.path.exists(configuration) and _has_read_the_file()
+    confirmed = configuration == constants.ENCRYPTION_FILE and os.path.exists(configuration) and has_read_the_file()
     return Keyring([*active_keys], [*keys_by_file[keys.RETIRED]], damaged, configuration, confirmed, digests)
 
 
@@ -102,18 +99,18 @@ def _path(name: str) -> str:
     return f"/api/v1/namespaces/{namespace}/secrets/{quote(secret, safe='')}"
 
 
-def _flags() -> dict[str, str]:
+def server_flags() -> dict[str, str]:
     paths = (stopped_pods.manifest(_API_SERVER), stopped_pods.aside(_API_SERVER))
     return static_pods.flags_of(next(filter(None, map(read_text, paths)), ""))
 
 
-def _has_read_the_file() -> bool:
+def has_read_the_file() -> bool:
     if not static_pods.started_before(_API_SERVER, os.stat(constants.ENCRYPTION_FILE).st_mtime):
         return stopped_pods.runs(_API_SERVER, encryption_provider_config=constants.ENCRYPTION_FILE)
-    return _loaded_hash() == hashlib.sha256((read_text(constants.ENCRYPTION_FILE) or "").encode()).hexdigest()
+    return loaded_hash() == hashlib.sha256((read_text(constants.ENCRYPTION_FILE) or "").encode()).hexdigest()
 
 
-def _loaded_hash() -> str:
+def loaded_hash() -> str:
     """Return the hash of the file that the API server uses. Before 1.34, it does not tell."""
     with contextlib.suppress(RequestFailed):
         if match := _LOADED.search(kube_api.local_admin().get("/metrics").get("text", "")):
@@ -121,27 +118,11 @@ def _loaded_hash() -> str:
     return ""
 
 
-def confirm(run: systemd.Runner, timeout_seconds: float) -> bool:
-    """Wait until the API server is ready with the present file, and return whether it had another one.
-
-    Raises:
-        Refusal, RequestFailed: see ``pod_restart.restart``.
-    """
-    if _flags().get(FLAG) != constants.ENCRYPTION_FILE:
-        return False
-    host, had_read_it = api_servers.own_name(), _has_read_the_file()
-    reloads = not had_read_it and kube_api.local_is_ready() and bool(_loaded_hash())
-    if not had_read_it and not (reloads and wait.until(_has_read_the_file, _RELOAD_SECONDS, pause=2.0)):
-        pod_restart.restart(_API_SERVER, host, run, timeout_seconds, also_reads=[constants.ENCRYPTION_FILE])
-    if not wait.until(lambda: kube_api.local_is_ready() and _has_read_the_file(), timeout_seconds):
-        found, action = "no ready API server with these encryption keys", "See its log in /var/log/pods, and run again."
-        raise Refusal([Problem(host, _API_SERVER, found, "a ready one", action, "PodNotHealthy")])
-    return not had_read_it
-
-
 def _pages() -> Iterator[dict[str, str]]:
     """Yield pages of the Secrets in etcd, as ``namespace/name`` with the label of the key. No value leaves here."""
-    flags = _flags()
+    from .._node import api_servers
+
+    flags = server_flags()
     etcd, prefix = api_servers.etcd_of(flags), f"/{flags.get('etcd-prefix', '/registry').strip('/')}/secrets/"
     start, end = prefix.encode(), base64.b64encode(f"{prefix[:-1]}0".encode()).decode()
     while True:
@@ -226,7 +207,7 @@ def cover() -> None:
         Refusal: this host lacks a key.
         RequestFailed: etcd does not answer.
     """
-    if _flags().get(FLAG) == constants.ENCRYPTION_FILE:
+    if server_flags().get(FLAG) == constants.ENCRYPTION_FILE:
         secrets_by_key: dict[str, int] = {}
 
         def count() -> bool:

@@ -1,26 +1,22 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The files that the pods of a control plane read besides those of kubeadm: find, compare, seal and write them."""
+"""The files that the pods of a control plane read besides those of kubeadm: find and compare them."""
 
 from __future__ import annotations
 
-import base64
 import functools
 import glob
 import hashlib
 import os
 import re
 import stat
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from .._common import constants
-from .._common.changes import difference
-from .._common.files import read_text, write_atomic
-from .._common.problems import Problem, Refusal
+from .._common.files import read_text
 from .._node import own_node, static_pods
-from .._pki import sealing
 
 LARGEST = 1 << 20
 SECRET_MODE, PUBLIC_MODE = 0o600, 0o644
@@ -32,7 +28,6 @@ ARGUMENT_SPEC: dict[str, Any] = {
     "envelope": {"type": "str", "no_log": True},  # ciphertext, and too much of it for a log
 }
 
-_PURPOSE = {"files of": "control plane"}
 _MAX_FILES_IN_FOLDER = 100
 # Source: phases/controlplane/volumes.go of kubeadm.
 _VOLUMES_OF_KUBEADM = re.compile(r"ca-certs|k8s-certs|kubeconfig|flexvolume-dir|etcd-certs-\d+")
@@ -70,7 +65,12 @@ def listed(texts: dict[str, str] | None = None) -> list[dict[str, Any]]:
         keep_by_path |= dict.fromkeys(filter(os.path.isfile, own_volumes), False)
         keep_by_path |= {path: True for path in _files_added_by_hand(manifest) if path not in keep_by_path}
     return [
-        {"path": path, "mode": stat.S_IMODE(os.stat(path).st_mode), "digest": digest(path, _read(path)), "keep": keep}
+        {
+            "path": path,
+            "mode": stat.S_IMODE(os.stat(path).st_mode),
+            "digest": digest(path, read(path)),
+            "keep": keep,
+        }
         for path, keep in sorted(keep_by_path.items())
     ]
 
@@ -100,7 +100,7 @@ def _is_small_file(path: str) -> bool:
     return os.path.isfile(path) and os.path.getsize(path) <= LARGEST
 
 
-def _read(path: str) -> bytes:
+def read(path: str) -> bytes:
     with open(path, "rb") as file:
         return file.read()
 
@@ -112,75 +112,3 @@ def kinds(paths: Iterable[str]) -> dict[str, str]:
         for place in filter(os.path.exists, (*(static_pods.host_path_of(text, path) for text in texts), path)):
             kind_by_path[path] = "folder" if os.path.isdir(place) else "file"
     return kind_by_path
-
-
-def seal(contents: Mapping[str, bytes], public_key: str) -> str:
-    """Encrypt files for the host that has requested them."""
-    return sealing.seal(
-        {path: base64.b64encode(content).decode() for path, content in contents.items()}, public_key, _PURPOSE
-    )
-
-
-def export(receivers: Mapping[str, str]) -> dict[str, Any]:
-    """Return the ``files`` of ``listed``, and ``envelopes`` with their content, sealed for each receiver."""
-    entries = listed()
-    contents = {entry["path"]: _read(entry["path"]) for entry in entries}
-    return {"files": entries, "envelopes": {host: seal(contents, key) for host, key in receivers.items() if key}}
-
-
-class Replacement:
-    """The files that this host lacks, or has with another content.
-
-    Attributes:
-        diffs: they show only files that everybody may read.
-    """
-
-    def __init__(self, wanted: Sequence[Mapping[str, Any]]) -> None:
-        """Compare entries like those of ``listed`` with this host. Public ones can also have their ``content``."""
-        self._before = {entry["path"]: _state(entry["path"]) for entry in wanted}
-        self._wanted = [entry for entry in wanted if self._differs(entry)]
-        self.paths = [str(entry["path"]) for entry in self._wanted]
-        self.diffs = [self._diff(entry) for entry in self._wanted]
-
-    def _differs(self, entry: Mapping[str, Any]) -> bool:
-        before = self._before[entry["path"]]
-        if before is None:
-            return True
-        if entry.get("keep"):
-            return False
-        return bool((digest(entry["path"], before[0]), before[1]) != (entry["digest"], entry["mode"]))
-
-    def _diff(self, entry: Mapping[str, Any]) -> dict[str, str]:
-        content, mode = self._before[entry["path"]] or (b"", PUBLIC_MODE)
-        is_public = "content" in entry and mode & stat.S_IROTH
-        before = content.decode(errors="replace") if is_public or not content else "(a secret)"
-        return difference(entry["path"], before, entry.get("content", "(a new secret)"))
-
-    def apply(self, envelope: str | None) -> None:
-        """Write the files.
-
-        Raises:
-            AgeError: the envelope is not for this host.
-            Refusal: it lacks a file.
-        """
-        sealed = sealing.unseal(envelope, sealing.take(KEY), _PURPOSE) if envelope else {}
-        contents = {path: base64.b64decode(text) for path, text in sealed.items()}
-        contents |= {entry["path"]: entry["content"].encode() for entry in self._wanted if "content" in entry}
-        for path in {*self.paths} - contents.keys():
-            raise Refusal(
-                [Problem("", path, "no content", "its content in the envelope", "Run again.", "CertificateTransfer")]
-            )
-        for entry in self._wanted:
-            if is_below(entry["path"], [constants.OWN_FILES]):
-                os.makedirs(constants.OWN_FILES, mode=0o700, exist_ok=True)
-            write_atomic(entry["path"], contents[entry["path"]], entry["mode"])
-
-    def undo(self) -> None:
-        """Restore the old contents. New files stay, because another pod may already read them."""
-        for path in self.paths:
-            if (before := self._before[path]) and _state(path) != before:
-                write_atomic(path, *before)
-
-
-def _state(path: str) -> tuple[bytes, int] | None:
-    return (_read(path), stat.S_IMODE(os.stat(path).st_mode)) if os.path.exists(path) else None

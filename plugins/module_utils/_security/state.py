@@ -17,7 +17,6 @@ from .._common.files import read_text
 from .._common.https_json import RequestFailed
 from .._kubernetes import client as kube_api
 from .._node import own_node, static_pods
-from .._packages import package_check
 from .._system import systemd
 from . import encryption, files, node, pod_security, user_backups
 from .encryption import Keyring
@@ -72,6 +71,8 @@ def before_encryption(timeout: float, *, api_answers: bool, has_bundle: bool) ->
     with contextlib.suppress(RequestFailed):  # before 1.21, CronJobs have another API
         jobs += user_backups.in_cluster(kube_api.local_admin(timeout)) if api_answers else []
     if manifest and not has_bundle and not importlib.util.find_spec("cryptography"):
+        from .._packages import package_check
+
         for reason in package_check.unavailable({"python3-cryptography": ""}).values():
             missing_library = reason or "no repository has it"
     return {"user_backups": jobs, "missing_library": missing_library}

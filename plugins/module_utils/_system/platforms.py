@@ -1,7 +1,7 @@
 # Copyright: the kubeadm.ha developers
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What depends on the processor and the kernel of this host."""
+"""What depends on the processor, the kernel and the distribution of this host."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import glob
 import os
 import platform
 import re
+import shutil
 
 ARCHITECTURE = "{architecture}"
 """In the URL of a download, it stands for the architecture of the host."""
@@ -41,3 +42,9 @@ def kernel_packages(root: str = "") -> list[str]:
         return []
     installed = glob.glob(f"{root}/lib/modules/{release}/kernel/net/bridge/br_netfilter.ko*")
     return [] if installed else [f"{KERNEL_PACKAGE}-{release}"]
+
+
+def package_manager() -> str:
+    """The Ansible module that installs packages on this host; ``auto`` for an unknown package manager."""
+    tools = {"apt": "apt-get", "dnf": "dnf", "yum": "yum", "zypper": "zypper"}
+    return next((name for name, tool in tools.items() if shutil.which(tool)), "auto")

@@ -125,7 +125,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers, self_hosted
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import sealing
-from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, keys
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import encryption, key_reload, keys
 
 STAGES = ["look", "create", "request", "export", "share", "read", "write", "rewrite", "drop"]
 # With systemd, /run is in memory.
@@ -199,7 +199,7 @@ def change(module: AnsibleModule) -> dict[str, Any]:
         if stage != "read":
             expect_planned_state(options, [*host_keys])
             keys.write({label: host_keys[label] for label in after})
-        changed |= encryption.confirm(module.run_command, options["timeout_seconds"])
+        changed |= key_reload.confirm(module.run_command, options["timeout_seconds"])
     return {"changed": changed, "diff": diff}
 
 

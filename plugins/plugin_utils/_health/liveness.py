@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, components, verdicts
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import components, services, verdicts
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection.host import STOPPED, Program
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import dns
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import leaders as leases
@@ -213,7 +213,7 @@ def cluster_dns(state: State) -> Iterator[Finding]:
 
 @check("ClusterDNS", "Service of cluster DNS", "present")
 def dns_service(state: State) -> Iterator[Finding]:
-    return each(FAIL, cluster.without_dns_service(state.cluster.dns_service))
+    return each(FAIL, services.without_dns_service(state.cluster.dns_service))
 
 
 @check("AggregatedAPI", "aggregated APIs", "all available")

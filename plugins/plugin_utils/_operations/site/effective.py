@@ -38,7 +38,7 @@ from . import build
 
 
 def entry(file: File) -> dict[str, Any]:
-    """Describe a file as ``files.Replacement`` takes it. The content of a secret one is left out."""
+    """Describe a file as ``file_transfer.Replacement`` takes it. The content of a secret one is left out."""
     description = {"path": file.path, "digest": files.digest(file.path, file.content.encode())}
     if file.secret:
         return {**description, "mode": files.SECRET_MODE}

@@ -29,8 +29,9 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.client import (
     lost_data_problem,
     quorum,
 )
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.initial_state import EXISTING
 from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.maintenance import despite_alarm
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.static_pod import EXISTING, Place, moved
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.static_pod import Place, moved
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import phases
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 

@@ -46,9 +46,7 @@ def test_external_etcd_needs_a_quorum(monkeypatch: pytest.MonkeyPatch, one: Answ
 @pytest.mark.parametrize(("ready", "lacks"), [(True, ["cluster DNS"]), (False, [])])
 def test_dns_must_work_if_nodes_must_be_ready(monkeypatch: pytest.MonkeyPatch, ready: bool, lacks: list[str]) -> None:
     dns = {"pods": 2, "ready": [], "starting": {"coredns-a": "ErrImagePull"}, "crowded": ""}
-    monkeypatch.setattr(
-        cluster_health.cluster_facts, "api_state", lambda _version: {"answers": True, "nodes": {}, "dns": dns}
-    )
+    monkeypatch.setattr(cluster_health, "api_state", lambda: {"answers": True, "nodes": {}, "dns": dns})
     monkeypatch.setattr(cluster_health.kube_api, "cluster_info", lambda _server, _timeout: None)
     options = {"endpoint": "10.0.0.1:6443", "nodes": [], "members": [], "external_etcd": {}, "ready": ready}
     found, problems = cluster_health.look(options)
@@ -84,7 +82,7 @@ def test_missing_pod_routes_to_expected_nodes_are_a_problem(monkeypatch: pytest.
         f"{name}: 10.244.{name[1]}.0/24 via 10.0.2.15: Error: Nexthop has invalid gateway." for name in ("w1", "w2")
     ]
     monkeypatch.setattr(cluster_health.pod_routes, "missing", lambda: routes)
-    monkeypatch.setattr(cluster_health.cluster_facts, "api_state", lambda _version: {"answers": True, "nodes": {}})
+    monkeypatch.setattr(cluster_health, "api_state", lambda: {"answers": True, "nodes": {}})
     options = {"nodes": ["w1"], "ready": False, "members": [], "external_etcd": {}, "endpoint": "127.0.0.1:1"}
     _found, problems = cluster_health.look(options)
     assert [problem.found for problem in problems if problem.subject == "pod routes"] == [f"none to {routes[0]}"]

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import some
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.static_pod import begins_new_cluster
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd.initial_state import begins_new_cluster
 
 from ...._health.finding import State
 from ...._state import etcd_views

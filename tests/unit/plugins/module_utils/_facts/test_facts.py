@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, https_json, versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._facts import cluster_facts, facts
+from ansible_collections.kubeadm.ha.plugins.module_utils._facts import cluster_facts, facts, network_facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import kubeconfig
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node, pod_logs
@@ -582,12 +582,12 @@ def test_etcd_endpoints_are_read_from_the_cluster_configuration() -> None:
 
 def test_pod_network_is_read_from_its_record() -> None:
     kept = pod_network.record("flannel", [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "net"}}])
-    found = cluster_facts.cluster_network(FakeApi(record=kept["data"]))  # type: ignore[arg-type]
+    found = network_facts.cluster_network(FakeApi(record=kept["data"]))  # type: ignore[arg-type]
     assert found == {"network": "flannel", "objects": ["Namespace net"], "ignored_policies": ["shop/deny-all"]}
     assert pod_network.check_record("flannel", ["Namespace net"], found) == ([], [])
     for record in (None, {}):
-        assert cluster_facts.cluster_network(FakeApi(record=record)) == {}  # type: ignore[arg-type]
-    found = cluster_facts.cluster_network(FakeApi(record={"network": "calico"}))  # type: ignore[arg-type]
+        assert network_facts.cluster_network(FakeApi(record=record)) == {}  # type: ignore[arg-type]
+    found = network_facts.cluster_network(FakeApi(record={"network": "calico"}))  # type: ignore[arg-type]
     assert found == {
         "network": "calico",
         "objects": [],

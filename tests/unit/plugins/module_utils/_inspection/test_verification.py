@@ -9,7 +9,13 @@ from urllib.parse import unquote
 import pytest
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import RequestFailed
-from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import cluster, components, probes, verification
+from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import (
+    cluster,
+    components,
+    probes,
+    services,
+    verification,
+)
 
 SILENT = {probes.DNS: {"10.96.0.10": "no answer (timed out)"}, probes.POD: {"10.244.1.2 on w1": "timed out"}}
 
@@ -18,7 +24,7 @@ SILENT = {probes.DNS: {"10.96.0.10": "no answer (timed out)"}, probes.POD: {"10.
 def verify(monkeypatch):
     """Returns the codes of the errors, and those of the warnings."""
     monkeypatch.setattr(components, "without_leader", lambda _api: [])
-    monkeypatch.setattr(cluster, "dns_service", lambda _api: "")
+    monkeypatch.setattr(services, "dns_service", lambda _api: "")
     monkeypatch.setattr(verification.own_node, "identity", lambda: "cp1")
 
     def run(pods=(), policies=(), sent=()):

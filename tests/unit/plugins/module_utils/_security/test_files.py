@@ -11,7 +11,7 @@ import yaml
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import sealing
-from ansible_collections.kubeadm.ha.plugins.module_utils._security import files, keys
+from ansible_collections.kubeadm.ha.plugins.module_utils._security import file_transfer, files, keys
 
 OLD, NEW = "aescbc:key1-00000000", "secretbox:key2-00000000"
 
@@ -63,11 +63,11 @@ def test_secret_file_is_in_no_diff_and_a_rollback_restores_it(tmp_path):
         {"path": str(one), "digest": files.digest(str(one), b"new"), "mode": 0o600, "keep": one == kept}
         for one in (path, kept)
     ]
-    replacement = files.Replacement(listed)
-    replacement.apply(files.seal({str(path): b"new", str(kept): b"new"}, sealing.request(files.KEY)))
+    replacement = file_transfer.Replacement(listed)
+    replacement.apply(file_transfer.seal({str(path): b"new", str(kept): b"new"}, sealing.request(files.KEY)))
     assert (path.read_text(), path.stat().st_mode & 0o777, kept.read_text()) == ("new", 0o600, "of this host")
     assert [(one["before"], one["after"]) for one in replacement.diffs] == [("(a secret)\n", "(a new secret)\n")]
-    assert files.Replacement(listed).paths == []
+    assert file_transfer.Replacement(listed).paths == []
     replacement.undo()
     assert path.read_text() == "old password"
 

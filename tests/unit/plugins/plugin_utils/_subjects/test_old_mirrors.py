@@ -55,7 +55,7 @@ def test_mirrors_of_a_host_that_would_be_lost_or_break(
 ):
     for name, content in (("CONTAINERD_CONFIG", text), ("CONTAINERD_ORIGINAL", original)):
         (tmp_path / name).write_text(content)
-        monkeypatch.setattr(runtime_files, name, str(tmp_path / name))
+        monkeypatch.setattr(old_mirrors.constants, name, str(tmp_path / name))
     machine = {"old_mirrors": old_mirrors.observe(), "os": system, "runtime_releases": {"containerd": "1.7.28"}}
     runtime = runtimes.Runtime.from_variables({"cluster_registry_mirrors": dict.fromkeys(mirrored)}, KUBERNETES)
     findings = host_software.old_mirrors("w1", runtime, Observation("w1", "w1", machine=machine))
