@@ -8,15 +8,16 @@
 - name: Run a probe pod on each node
   ansible.builtin.include_tasks: probe_pods.yml
   when: health_probe_pods | default(false) | bool and not ansible_check_mode
+  run_once: "{{ not health_probe_pods | default(false) | bool or ansible_check_mode }}" # each skip would start a process
 
 - name: Read the last backup again
-  kubeadm.ha.internal.latest_snapshot:
-    step: verify
-  register: __health_backup
-  timeout: 300 # a dead NFS server blocks its readers
-  ignore_unreachable: true # the report names a backup that no host has read
-  ignore_errors: true # noqa: ignore-errors
-  when: __cluster_plan_observation.backup.installed | default(false)
+  ansible.builtin.import_role:
+    name: kubeadm.ha.snapshot
+    tasks_from: _verify
+    rolespec_validate: false
+    public: false
+  vars:
+    __snapshot_has_timer: "{{ __cluster_plan_observation.backup.installed | default(false) }}"
 
 - name: Evaluate the health of the cluster, and write the report
   kubeadm.ha.internal.health_report:

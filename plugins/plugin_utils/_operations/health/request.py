@@ -27,9 +27,9 @@ from ..site import default_enforcer
 
 Result = Mapping[str, Any]
 
-# The variables in which the tasks in playbooks/_health register their results.
+# The variables in which the tasks of health.yml register their results.
 _SHARED_PROBE_STEPS = ("__health_started", "__health_ended")
-_BACKUP_READING = "__health_backup"
+_BACKUP_READING = "__snapshot_verified"
 
 
 @dataclass(frozen=True)
