@@ -20,11 +20,14 @@ from ansible.release import __version__ as ansible_version
 
 from ansible_collections.kubeadm.ha.plugins.lookup import host_settings
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import proxy
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.reboot import questions as reboot_questions
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._state import preparation
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.host_action import HostAction
 
 CHECK = "__cluster_plan_check_in"
 """Only the task in read_hosts.yml has this variable. It names the variable with the result of the check."""
+FOR_REBOOT = "__cluster_plan_reboot"
+"""The plan of reboot.yml sets this variable."""
 
 _VARIABLES_BY_OPTION = {
     "node_name": "cluster_node_name",
@@ -51,6 +54,8 @@ class ActionModule(HostAction, Normal):
         self._task.environment = [*(self._task.environment or ()), environment]
         try:
             result = dict(super().run(tmp, task_vars))
+            if variables.get(FOR_REBOOT) and not result.get("failed"):
+                result = self._with_needs_of_reboot(result, variables)
         except AnsibleConnectionFailure as error:
             if "privilege escalation prompt" not in str(error):
                 raise
@@ -58,6 +63,16 @@ class ActionModule(HostAction, Normal):
         if result.get("preparation") and host not in check["look"]["with_plan"]:
             result["preparation"] = preparation.shortened(result["preparation"])
         return result
+
+    def _with_needs_of_reboot(self, result: dict[str, Any], variables: dict[str, Any]) -> dict[str, Any]:
+        def call(module: str, options: dict[str, Any]) -> dict[str, Any]:
+            answer = self._execute_module(f"kubeadm.ha.{module}", options, task_vars=variables)
+            if warnings := answer.pop("warnings", None):  # Ansible prints only those at the top of a result
+                result["warnings"] = [*result.get("warnings", ()), *warnings]
+            return answer
+
+        answers = reboot_questions.ask(call, lambda name: self._value(name, variables), result)
+        return result | answers
 
     def _value(self, name: str, variables: Mapping[str, Any]) -> Any:
         return self._templar.template(variables[name]) if name in variables else None

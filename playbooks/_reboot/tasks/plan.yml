@@ -1,27 +1,8 @@
 ---
-- name: Read the state of every host
+- name: Read the state of every host, and whether it needs a reboot
   ansible.builtin.import_tasks: ../../_shared/tasks/observe.yml
-
-- name: Find out which hosts need a reboot
-  kubeadm.ha.reboot_info:
-    updates: "{{ reboot_update | default(false) }}"
-    security_updates: "{{ reboot_security_update | default(false) }}"
-  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for packages
-  register: __reboot_info
-  ignore_unreachable: true # the plan names every host that does not answer
-  ignore_errors: true # noqa: ignore-errors - and every failed check
-
-- name: Compare what these hosts have now with what their boot will bring back
-  kubeadm.ha.internal.next_boot:
-    addresses: >-
-      {{ [__cluster_plan_observation.address, __cluster_plan_observation.machine.second_address,
-      ansible_host | default(inventory_hostname)] | select }}
-  register: __reboot_next_boot
-  ignore_unreachable: true # the plan names every host that does not answer
-  ignore_errors: true # noqa: ignore-errors - and every failed check
-  when:
-    - __cluster_plan_observation.address is defined and __reboot_info.reasons is defined
-    - reboot_force | default(false) | bool or __reboot_info.reasons is truthy or __reboot_info.updates_with_reboot is truthy
+  vars:
+    __cluster_plan_reboot: true # see plugins/plugin_utils/_operations/reboot/questions.py
 
 - name: Plan the reboots
   kubeadm.ha.internal.reboot_plan:
@@ -32,8 +13,6 @@
     scope: "{{ ansible_play_hosts_all }}"
     observation: __cluster_plan_observation
     outside_scope: "{{ __cluster_plan_outside.results }}"
-    info: __reboot_info
-    next_boot: __reboot_next_boot
     installs_updates: "{{ reboot_update | default(false) | bool or reboot_security_update | default(false) | bool }}"
     force: "{{ reboot_force | default(omit) }}"
     batch: "{{ reboot_batch | default(omit) }}"

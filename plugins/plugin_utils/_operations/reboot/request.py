@@ -20,13 +20,12 @@ from ..._health.finding import State
 from ..._input import hooks
 from ..._input.inventory import Inventory
 from ..._state.findings import Finding
+from . import questions
 from .reboot import Ask
 
 OPTIONS: dict[str, Any] = {
     **CLUSTER_OPTIONS,
     "observation": {"type": "str", "required": True},
-    "info": {"type": "str", "required": True},  # the variable in which each host has the result of reboot_info
-    "next_boot": {"type": "str", "required": True},  # the same for next_boot, which only some hosts run
     "installs_updates": {"type": "bool", "default": False},
     "force": {"type": "bool", "default": False},
     "batch": {"type": "str"},
@@ -57,14 +56,12 @@ def read(options: Mapping[str, Any], task_vars: Mapping[str, Any], templar: Temp
         AnsibleActionFail: the input is wrong, or a host could not be observed.
     """
     inventory = Inventory(options, task_vars, templar)
-    needs = registered({"scope": options["scope"], "observation": options["info"]}, task_vars)
-    boots = registered({"scope": options["scope"], "observation": options["next_boot"]}, task_vars)
-    boots = {host: result for host, result in boots.items() if not result.get("skipped")}
+    results = registered(options, task_vars)
+    needs = {host: result[questions.NEEDS] for host, result in results.items() if questions.NEEDS in result}
+    boots = {host: result[questions.NEXT_BOOT] for host, result in results.items() if questions.NEXT_BOOT in result}
     hook_files, problems = hooks.read(inventory, options["scope"], loader)
     problems += module_errors(needs, "reboot_info", "reasons") + module_errors(boots, "next_boot", "findings")
     wanted, seen = cluster_state(inventory, options, task_vars, problems)
-    # Such a host may need a reboot, so it counts as one that has not answered at all.
-    seen |= {host: None for host, result in (*needs.items(), *boots.items()) if result.get("unreachable")}
     return Request(
         state=State(wanted, seen),
         options=Ask(

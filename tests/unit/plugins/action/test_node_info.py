@@ -83,3 +83,46 @@ def test_facts_grow_in_line_with_the_hosts(ask):
         return len(json.dumps([checked, *(ask(of_role(host, checked), answer)[1] for host in workers)]))
 
     assert size(200) < 4.4 * size(50)
+
+
+@pytest.fixture
+def ask_for_reboot(ask, monkeypatch):
+    """Returns the result of the task, and the options of each further module."""
+
+    def run(needs, **variables):
+        called = {}
+
+        def execute(_action, module, options, **_more):
+            called[module.rpartition(".")[2]] = options
+            return dict(needs) if module.endswith("reboot_info") else {"findings": []}
+
+        monkeypatch.setattr(node_info.ActionModule, "_execute_module", execute)
+        observed = {"address": "192.0.2.31", "machine": {"second_address": None}}
+        return ask(of_role("w1", check(["w1"]), **{node_info.FOR_REBOOT: True}, **variables), observed)[1], called
+
+    return run
+
+
+NO_NEEDS = {"reasons": [], "updates_with_reboot": []}
+
+
+@pytest.mark.parametrize(
+    ("needs", "force", "compares"),
+    [
+        (NO_NEEDS, "false", False),
+        (NO_NEEDS, "true", True),
+        (NO_NEEDS | {"reasons": ["a new kernel"]}, None, True),
+        (NO_NEEDS | {"updates_with_reboot": ["linux-image"]}, None, True),
+        ({"failed": True, "msg": "apt is locked"}, True, False),
+    ],
+)
+def test_next_boot_is_compared_on_hosts_that_will_reboot(ask_for_reboot, needs, force, compares):
+    result, called = ask_for_reboot(needs, reboot_force=force, reboot_update=True)
+    assert called["reboot_info"] == {"updates": True, "security_updates": False}
+    assert called.get("next_boot") == ({"addresses": ["192.0.2.31", "w1"]} if compares else None)
+    assert (result["reboot_info"], "next_boot" in result, "failed" in result) == (needs, compares, False)
+
+
+def test_warnings_about_updates_reach_the_user(ask_for_reboot):
+    result, _called = ask_for_reboot(NO_NEEDS | {"warnings": ["containerd is left out"]})
+    assert result["warnings"] == ["containerd is left out"]

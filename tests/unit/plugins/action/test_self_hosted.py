@@ -33,7 +33,7 @@ REMOVAL = {"names": "w1", "least_voters": 2, "drain_timeout_seconds": 300, "retu
         (cluster_plan, {"scope": ["w1"], "outside_scope": [{"item": "cp1", **RESULT}]}),
         (recover_plan, {"scope": ["cp1", "w1"]}),
         (upgrade_plan, {}),
-        (reboot_plan, {"info": "look"}),
+        (reboot_plan, {}),
         (encryption_plan, {}),
         (certificates_plan, {"renew": True}),
         (remove_node_plan, {"request": REMOVAL, "observed": [{"item": {"host": "cp1"}, **RESULT}]}),
