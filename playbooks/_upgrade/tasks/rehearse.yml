@@ -1,16 +1,15 @@
 ---
 # __upgrade_rehearsal is one of the rehearsals of the plan.
 - name: Rehearse on all hosts at once
-  ansible.builtin.include_role:
+  ansible.builtin.import_role: # an include would start one more process for each host
     name: kubeadm.ha.kubernetes_packages
     tasks_from: _rehearse
-    apply:
-      environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
+    rolespec_validate: false
+    public: false
+  environment: "{{ cluster_proxy | default({}, true) | kubeadm.ha.proxy_environment }}" # for downloads
   vars:
-    __kubernetes_packages_ignored: "{{ cluster_kubeadm_ignore_preflight_errors | default([], true) }}"
     __kubernetes_packages_rehearsal: "{{ __upgrade_rehearsal.hosts[inventory_hostname] }}"
-    kubernetes_packages_version: "v{{ __kubernetes_packages_rehearsal.version }}"
-    kubernetes_packages_package_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
+    __kubernetes_packages_manager: "{{ upgrade_made.package_managers[inventory_hostname] }}"
   when: inventory_hostname in __upgrade_rehearsal.hosts
 
 - name: Refuse a version whose rehearsal has failed

@@ -16,10 +16,36 @@ class ActionModule(Delivering):
     """See plugins/modules/internal/upgrade_rehearsal.py for the options and results."""
 
     def deliver(self) -> dict[str, Any]:
-        download = self._download(self._task.args["source"], self._task.args["version"])
+        options = self._task.args or self._options_of_role()
+        download = self._download(options["source"], options["version"])
         if download.get("failed"):
             return download
-        return self.call("internal.upgrade_rehearsal", {**self._task.args, "folder": self.folder()})
+        return self.call("internal.upgrade_rehearsal", {**options, "folder": self.folder()})
+
+    def _options_of_role(self) -> dict[str, Any]:
+        """Return the options for the task of the role kubernetes_packages. Only the needed templates are rendered."""
+        planned = self._templar.template(self.variables["__kubernetes_packages_rehearsal"])
+        manager = self._templar.template(self.variables["__kubernetes_packages_manager"])
+        # Most variables of the role use these two, and Ansible renders a template at each use.
+        known = {
+            "kubernetes_packages_version": f"v{planned['version']}",
+            "kubernetes_packages_package_manager": manager,
+        }
+        variables = {**self.variables, **known}
+        render = self._templar.copy_with_new_env(available_variables=variables).template
+        source = {"method": render(variables["kubernetes_packages_method"]), "package_manager": manager}
+        if source["method"] == installation.BINARIES:
+            kubeadm = render(variables["__kubernetes_packages_binaries"][0])
+            # ansible-core 2.18 renders omit as a text.
+            source["binary"] = {name: value for name, value in kubeadm.items() if value != variables.get("omit")}
+        if source["method"] == installation.PACKAGES:
+            source |= {name: render(variables[f"kubernetes_packages_{name}"]) for name in ("repository", "key")}
+        return {
+            **planned,
+            "target": str(render(variables["cluster_kubernetes_version"])).removeprefix("v"),
+            "ignored": render(variables.get("cluster_kubeadm_ignore_preflight_errors")) or [],
+            "source": source,
+        }
 
     def _download(self, source: Mapping[str, Any], version: str) -> dict[str, Any]:
         if source["method"] == installation.BINARIES:

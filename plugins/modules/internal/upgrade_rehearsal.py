@@ -36,7 +36,8 @@ options:
   source:
     description:
       - Where kubeadm comes from. It has the C(method) of the installation and the C(package_manager).
-      - It also has the entry C(binary) for M(kubeadm.ha.verified_binaries), and the C(repository) with its C(key).
+      - Depending on the method, it also has the entry C(binary) for M(kubeadm.ha.verified_binaries), or the
+        C(repository) with its C(key).
     type: dict
     required: true
   folder:
