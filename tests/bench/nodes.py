@@ -23,19 +23,36 @@ PODS_PER_NODE = 30
 CONTROL_PLANE, WORKER = REAL = ("cp1", "w1")
 _NODES, _SYSTEM_PODS = "/api/v1/nodes", "/api/v1/namespaces/kube-system/pods"
 _MERGE = "application/merge-patch+json"
+PING_GOAL = 2
+# By module, what each simulated worker answers.
+_COMMON_ANSWERS = {
+    "ping": {"ping": "pong"},
+    "reboot_info": {"reasons": [], "updates": [], "updates_with_reboot": []},
+    "next_boot": {"findings": []},
+    "verified_binaries": {"changed": True},
+    "upgrade_rehearsal": {"obstacles": [], "ignored_obstacles": [], "images": [], "unknown_plugins": ""},
+}
 
 
 class Cost(NamedTuple):
-    """The time of a playbook, and its largest process on the controller and on the control plane."""
+    """The time of a playbook, and its largest process on the controller and on the control plane.
+
+    The processor times are those of the controller: for the playbook, and for a ping of the same hosts.
+    """
 
     seconds: float
     controller_mb: float
     module_mb: float
+    processor_seconds: float
+    ping_seconds: float
+
+    @property
+    def against_ping(self):
+        return f"{self.processor_seconds:.1f} s of a processor over {self.ping_seconds:.1f} s for ping"
 
     def __str__(self):
-        return (
-            f"{self.seconds:.1f} s, {self.controller_mb:.0f} MB on the controller, {self.module_mb:.0f} MB in a module"
-        )
+        memory = f"{self.controller_mb:.0f} MB on the controller, {self.module_mb:.0f} MB in a module"
+        return f"{self.seconds:.1f} s, {memory}, {self.against_ping}"
 
 
 def figures(inventory, say):
@@ -60,7 +77,8 @@ def figures(inventory, say):
                 say(f"  {book}: {cost}")
     few, many = COUNTS
     for book, (small, large) in results.items():
-        parts = zip(("time", "controller_mb", "module_mb"), ("s", "MB", "MB"), small, large, strict=True)
+        yield f"{book}_over_ping_{many}", PING_GOAL, large.processor_seconds / large.ping_seconds, large.against_ping
+        parts = zip(("time", "controller_mb", "module_mb"), ("s", "MB", "MB"), small[:3], large[:3], strict=True)
         for part, unit, before, after in parts:
             how = f"{after:.1f} {unit} with {many} nodes over {before:.1f} {unit} with {few}"
             yield f"{book}_{part}_growth", many / few, after / before, how
@@ -123,24 +141,25 @@ def add_nodes(numbers, real):
 
 
 def measure(inventory, book, arguments, numbers, real):
-    host(CONTROL_PLANE).check_output("rm -f /run/rewrite")
     with tempfile.TemporaryDirectory() as folder:
         extended = simulate(Path(folder), inventory, numbers, real)
+        ping_seconds = hosts.measure("ansible", "all", "-m", "ping", "-i", extended)[0]
+        host(CONTROL_PLANE).check_output("rm -f /run/rewrite")
         begin = time.monotonic()
-        _cpu, controller_mb, _output = hosts.measure(
+        processor_seconds, controller_mb, _output = hosts.measure(
             "ansible-playbook", f"playbooks/{book}.yml", "-i", extended, *arguments
         )
         seconds = time.monotonic() - begin
     module_mib = max(map(float, host(CONTROL_PLANE).check_output("cat /run/rewrite").split()[1::2]))
-    return Cost(seconds, controller_mb, module_mib * 2**20 / 1e6)
+    return Cost(seconds, controller_mb, module_mib * 2**20 / 1e6, processor_seconds, ping_seconds)
 
 
 def simulate(folder, inventory, numbers, real):
     """Return a copy of the inventory with the simulated workers."""
     answers = folder / "answers"
     (answers / "node_info").mkdir(parents=True)
-    (answers / "reboot_info.json").write_text(json.dumps({"reasons": [], "updates": []}))
-    (answers / "next_boot.json").write_text(json.dumps({"findings": []}))
+    for module, answer in _COMMON_ANSWERS.items():
+        (answers / f"{module}.json").write_text(json.dumps(answer))
     for number in numbers:
         answer = copy_for(number, real, real)
         answer["machine"] |= simulation.machine(number)

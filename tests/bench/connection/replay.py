@@ -43,6 +43,10 @@ class Connection(ConnectionBase):
             return 0, b"PLATFORM\nLinux\nFOUND\n/usr/bin/python3\nENDFOUND".removeprefix(_unwanted(cmd)), b""
         if b"osrelease_content" in (in_data or b""):  # ansible-core 2.18 also asks for the distribution
             return 0, b'{"platform_dist_result": ["debian", "12", ""]}', b""
+        if folder := re.search(r"echo (ansible-tmp-[\w.-]+)=", cmd):
+            return 0, f"{folder[1]}=/tmp/{folder[1]}\n".encode(), b""
+        if "echo ~" in cmd or "rm -f -r" in cmd:  # the other commands for the temporary folder of a task
+            return 0, b"/root\n", b""
         named = MODULE.search(in_data or b"")
         module, folder = named[1].decode() if named else "", Path(self.get_option("answers"))
         for path in (folder / module / f"{self.get_option('name')}.json", folder / f"{module}.json"):
