@@ -10,6 +10,7 @@
   vars:
     __cni_plan: "{{ cluster_plan_made.network }}"
   when: inventory_hostname == cluster_plan_made.compared.network | default('') # other hosts may lack its variables
+  run_once: "{{ not cluster_plan_made.compared.network | default('') }}" # each skip would start a process
 
 - name: Compare the objects of cluster_manifests with the cluster
   kubeadm.ha.internal.cluster_manifests:
