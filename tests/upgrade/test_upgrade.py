@@ -57,14 +57,15 @@ def test_check_mode_only_prints_the_plan(target: str) -> None:
 def test_all_pods_of_a_host_return_to_their_version_if_a_new_one_does_not_start(target: str) -> None:
     """An image without the program takes the place of the new scheduler."""
     machine, tag = host("cp1"), "ctr --namespace k8s.io images tag --force"
-    scheduler, proxy = (f"registry.k8s.io/{name}:v{target}" for name in ("kube-scheduler", "kube-proxy"))
+    scheduler, proxy, kept = (f"registry.k8s.io/{name}:v{target}" for name in ("kube-scheduler", "kube-proxy", "kept"))
     manifests = machine.check_output("cat /etc/kubernetes/manifests/*")
-    machine.check_output(f"{tag} {scheduler} lab/kept:1 && {tag} {proxy} {scheduler}")
+    machine.check_output(f"{tag} {scheduler} {kept} && {tag} {proxy} {scheduler}")
     try:
         with Writer("failed-upgrade") as writer:
             run = upgrade(target)
     finally:
-        machine.check_output(f"{tag} lab/kept:1 {scheduler}")
+        machine.check_output(f"{tag} {kept} {scheduler}")
+    assert "cp1: kube-scheduler: found no healthy pod" in run.output, run.output
     assert "[KubeadmUpgrade]. The previous pods are restored, and are healthy again" in run.output, run.output
     assert machine.check_output("cat /etc/kubernetes/manifests/*") == manifests
     assert older_release().tag in machine.check_output("curl -sk https://127.0.0.1:6443/version")

@@ -11,8 +11,9 @@ certificates either. Source: cmd/kubeadm/app/phases/upgrade/staticpods.go.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 
-from .._common import constants
+from .._common import constants, wait
 from .._common.files import read_text, write_atomic
 from .._common.problems import Problem
 from .._kubeadm.command import Kubeadm
@@ -49,15 +50,21 @@ def exchange(kubeadm: Kubeadm, host: str, config: str, patch_folder: str) -> Non
     former = {pod: present[pod] for pod in new}
     signing.renew(kubeadm, _certificates_of_the_pods())
 
+    unhealthy: list[str] = []
+
+    def put_back() -> None:
+        unhealthy.extend(pod for pod in new if not wait.until(partial(pod_restart.answers, pod), 0.0))
+        _write(former)
+
     def problem(log: str, is_back: bool) -> Problem:
         state = "are healthy again" if is_back else "are still down"
         return Problem(
             host=host,
-            subject="control plane pods",
-            found=f"an unhealthy pod after their exchange (its log ends with: {log})",
-            expected=f"healthy pods of version {kubeadm.version}",
-            action=f"The previous pods are restored, and {state}. A newer etcd stays. Correct the cause, and run the "
-            "same command again. It continues with this host.",
+            subject=", ".join(unhealthy) or "mirror pods",
+            found=f"no healthy pod after the exchange (its log ends with: {log})",
+            expected=f"one of version {kubeadm.version}",
+            action=f"The previous pods are restored, and {state}. A newer etcd stays. The events of the pod and the "
+            "kubelet's journal show the cause. Correct it, and run the same command again.",
             code="KubeadmUpgrade",
         )
 
@@ -73,7 +80,7 @@ def exchange(kubeadm: Kubeadm, host: str, config: str, patch_folder: str) -> Non
         _START_SECONDS,
         write=write,
         works=works,
-        put_back=lambda: _write(former),
+        put_back=put_back,
         works_again=lambda: all(pod_restart.answers(pod) for pod in former),
         problem=problem,
     )
