@@ -67,6 +67,7 @@ def test_reboots_hosts_one_by_one_while_a_client_writes() -> None:
         succeed(playbook(book=REBOOT))
         writer.goes_on()
     assert writer.lost() == writer.wrong == []
+    assert writer.longest_gap < 2
     assert {name for name, boot in boots().items() if boot != before[name]} == {*NEEDING}
     assert cordoned() == {CORDONED}
     api().request("PATCH", node, {"spec": {"unschedulable": None}}, "application/merge-patch+json")

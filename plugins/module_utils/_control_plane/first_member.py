@@ -34,7 +34,7 @@ class FirstMember:
         patch_arguments: see ``config.arguments``.
     """
 
-    def __init__(self, kubeadm: Kubeadm, documents: Sequence[Document], patch_arguments: Sequence[str]) -> None:
+    def __init__(self, kubeadm: Kubeadm, documents: list[Document], patch_arguments: Sequence[str]) -> None:
         self._kubeadm = kubeadm
         self._documents = documents
         self._patch_arguments = patch_arguments
