@@ -50,7 +50,7 @@ def test_it_builds_a_cluster(clone, cluster, tmp_path, source):
     cluster.expect_new_pods()
 
 
-@pytest.mark.parametrize("release", ["72960d4", "9a8a4ced", "fbac968f"])
+@pytest.mark.parametrize("release", ["72960d4", "9a8a4ced", "fbac968f", "274e6fe8"])
 def test_earlier_cluster_keeps_its_containers_and_its_snapshot_restores(clone, cluster, tmp_path, release):
     earlier = install(tmp_path / "earlier", f"git+file://{clone},{release}", unknown=r"cluster_helm_\w+")
     present, owner = install(tmp_path / "present", clone / ARCHIVE), cluster.owner
@@ -61,7 +61,7 @@ def test_earlier_cluster_keeps_its_containers_and_its_snapshot_restores(clone, c
     running = containers()
     services = host("cp1").check_output(PROCESSES)
     present(cluster, "site")
-    if release == "fbac968f":
+    if release in ("fbac968f", "274e6fe8"):
         assert host("cp1").check_output(PROCESSES) == services
     assert len(running) >= 5
     assert running <= containers()
