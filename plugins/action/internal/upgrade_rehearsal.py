@@ -16,7 +16,7 @@ class ActionModule(Delivering):
     """See plugins/modules/internal/upgrade_rehearsal.py for the options and results."""
 
     def deliver(self) -> dict[str, Any]:
-        options = self._task.args or self._options_of_role()
+        options = self._options_of_role() if "planned" in self._task.args else self._task.args
         download = self._download(options["source"], options["version"])
         if download.get("failed"):
             return download
@@ -24,8 +24,7 @@ class ActionModule(Delivering):
 
     def _options_of_role(self) -> dict[str, Any]:
         """Return the options for the task of the role kubernetes_packages. Only the needed templates are rendered."""
-        planned = self._templar.template(self.variables["__kubernetes_packages_rehearsal"])
-        manager = self._templar.template(self.variables["__kubernetes_packages_manager"])
+        planned, manager = self._task.args["planned"], self._task.args["package_manager"]
         # Most variables of the role use these two, and Ansible renders a template at each use.
         known = {
             "kubernetes_packages_version": f"v{planned['version']}",
