@@ -263,7 +263,7 @@ def _learners(run: Run) -> ErrorsAndWarnings:
     joining = run.doing(phases.JOIN, phases.REJOIN, phases.FINISH, role=build.CONTROL_PLANE)
     own = [build.member_of(run.nodes[host], run.source) for host in joining]
     learners = [member for member in run.source.members if member.learner and member not in own]
-    problems = [membership.left_over(learner, CLUSTER) for learner in learners]
+    problems = [membership.left_over(learner, CLUSTER) for learner in sorted(learners, key=lambda one: one.id)]
     needs_learner = any(member is None for member in own) or run.doing(phases.REJOIN, role=build.CONTROL_PLANE)
     return (problems, []) if needs_learner else ([], problems)
 
