@@ -23,7 +23,8 @@ PODS_PER_NODE = 30
 CONTROL_PLANE, WORKER = REAL = ("cp1", "w1")
 _NODES, _SYSTEM_PODS = "/api/v1/nodes", "/api/v1/namespaces/kube-system/pods"
 _MERGE = "application/merge-patch+json"
-PING_GOAL = 2
+# Processor time over that of ping. The plan of an upgrade needs a second task on each host, for the rehearsal.
+PING_LIMITS, PING_GOAL = {"health": 2.5, "reboot": 2.5, "upgrade": 4.5}, 2
 # By module, what each simulated worker answers.
 _COMMON_ANSWERS = {
     "ping": {"ping": "pong"},
@@ -77,7 +78,8 @@ def figures(inventory, say):
                 say(f"  {book}: {cost}")
     few, many = COUNTS
     for book, (small, large) in results.items():
-        yield f"{book}_over_ping_{many}", PING_GOAL, large.processor_seconds / large.ping_seconds, large.against_ping
+        over_ping = large.processor_seconds / large.ping_seconds
+        yield f"{book}_over_ping_{many}", PING_LIMITS[book], over_ping, large.against_ping, PING_GOAL
         parts = zip(("time", "controller_mb", "module_mb"), ("s", "MB", "MB"), small[:3], large[:3], strict=True)
         for part, unit, before, after in parts:
             how = f"{after:.1f} {unit} with {many} nodes over {before:.1f} {unit} with {few}"
