@@ -93,6 +93,7 @@ def _files_of_ci() -> list[str]:
 
 
 def _run_ci(files: list[str]) -> Iterator[Result]:
+    os.environ.setdefault("CI", "true")  # the property tests then try the same examples in each run
     tries_newest = not os.environ.get("ANSIBLE_CORE")
     installations = [make("newest-ansible")] if tries_newest else []
     checks = run([*installations, *(job_for(name, MARKS_OF_CI) for name in CHECKS)], at_once=2)
