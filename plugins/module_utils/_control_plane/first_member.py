@@ -9,6 +9,7 @@ leadership of the controller manager.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Collection, Sequence
 
 from .._common import constants, wait
@@ -20,6 +21,7 @@ from .._kubeadm.command import Kubeadm, flags
 from .._node import api_servers, etcd_protection, stopped_pods
 from .._snapshot import restore_steps
 from .._system import systemd
+from . import manifest_rewrite
 
 _START_SECONDS = 30.0
 _STOP_SECONDS = 60.0
@@ -45,26 +47,34 @@ class FirstMember:
         return all(phase.startswith("addon") for phase in skipped_phases)
 
     def protect(self) -> list[str]:
-        """Write the protected manifest for a member that has its data."""
-        self._run("etcd", "local", *self._patch_arguments)
-        _protect_manifest()
+        """Write the protected manifest for a member that has its data, and does not run."""
+        write_atomic(constants.ETCD_MANIFEST, self._protected_manifest().encode(), 0o600)
         return ["etcd"]
 
     def start_and_protect(self, run: systemd.Runner, data_dir: str, ignored_checks: Collection[str]) -> list[str]:
         """Let the member create its data, stop it, and protect it. ``kubeadm init`` starts the kubelet again."""
         self._run("preflight", *flags(ignore_preflight_errors=ignored_checks))
-        if _has_formed(data_dir):  # in an interrupted run
-            return ["preflight", *self.protect()]
-        self._run("certs", "all")
-        self._run("kubeconfig", "all")
-        self._run("etcd", "local", *self._patch_arguments)
-        self._run("kubelet-start")
+        if not _has_formed(data_dir):
+            self._run("certs", "all")
+            self._run("kubeconfig", "all")
+            self._write_manifest()
+            self._run("kubelet-start")
         if not wait.until(lambda: _has_formed(data_dir), _START_SECONDS, pause=0.1):
             return ["preflight"]  # kubeadm init waits longer, and names the cause
-        systemd.control(run, "stop", "kubelet.service")
-        _protect_manifest()
-        stopped_pods.end(api_servers.own_name(), [stopped_pods.ETCD], _STOP_SECONDS, data_dir=data_dir)
+        protected = self._protected_manifest()
+        if read_text(constants.ETCD_MANIFEST) != protected:
+            systemd.control(run, "stop", "kubelet.service")
+            stopped_pods.end(api_servers.own_name(), [stopped_pods.ETCD], _STOP_SECONDS, data_dir=data_dir)
+            write_atomic(constants.ETCD_MANIFEST, protected.encode(), 0o600)
         return ["preflight", "etcd"]
+
+    def _protected_manifest(self) -> str:
+        os.makedirs(constants.MANIFESTS, exist_ok=True)
+        manifest = manifest_rewrite.rendered(self._kubeadm, self._write_manifest)[stopped_pods.ETCD]
+        return restore_steps.protected(manifest) if etcd_protection.begins_new_cluster(manifest) else manifest
+
+    def _write_manifest(self) -> None:
+        self._run("etcd", "local", *self._patch_arguments)
 
     def _run(self, *phase: str) -> None:
         config, secrets = kubeadm_config.dump(self._documents), kubeadm_config.secrets(self._documents)
@@ -74,9 +84,3 @@ class FirstMember:
 def _has_formed(data_dir: str) -> bool:
     found = etcd_data.look(data_dir)
     return bool(found and found["member_id"] and found["formed"])
-
-
-def _protect_manifest() -> None:
-    manifest = read_text(constants.ETCD_MANIFEST) or ""
-    if etcd_protection.begins_new_cluster(manifest):
-        write_atomic(constants.ETCD_MANIFEST, restore_steps.protected(manifest).encode(), 0o600)
