@@ -57,6 +57,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common.changes import 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import read_text, write_atomic
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import reported
 from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import pod_restart
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import initial_state
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import api_servers, etcd_protection
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps
@@ -71,7 +72,7 @@ def restart_protected(module: AnsibleModule, manifest: str) -> None:
         cluster,
         module.run_command,
         patience,
-        lambda: write_atomic(constants.ETCD_MANIFEST, restore_steps.protected(manifest).encode(), 0o600),
+        lambda: write_atomic(constants.ETCD_MANIFEST, initial_state.protected(manifest).encode(), 0o600),
         lambda: write_atomic(constants.ETCD_MANIFEST, manifest.encode(), 0o600),
         unavoidable=True,
     )
@@ -89,7 +90,7 @@ def protect(module: AnsibleModule) -> dict[str, Any]:
         flag = Change("etcd --initial-cluster-state", "new", "existing", lambda: restart_protected(module, manifest))
         changes = [flag, *etcd_protection.removal(module.run_command)]
     elif etcd_protection.is_missing(manifest):
-        changes = [*etcd_protection.watch(module.run_command, manifest, restore_steps.protected(manifest))]
+        changes = [*etcd_protection.watch(module.run_command, manifest, initial_state.protected(manifest))]
     else:
         is_watched = etcd_protection.begins_new_cluster(manifest)
         changes = [] if is_watched else [*etcd_protection.removal(module.run_command)]

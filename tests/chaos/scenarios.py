@@ -411,11 +411,10 @@ def _signs_of_init(name: str) -> list[Sign]:
             *files(name, "pki/ca.key", "pki/ca.crt", "pki/front-proxy-ca.crt", "pki/etcd/ca.crt", "pki/sa.key")
         ),
         *within_one_step(*files(name, "admin.conf", "kubelet.conf", "scheduler.conf")),
-        *files(name, "/var/lib/kubelet/config.yaml", "manifests/kube-apiserver.yaml"),
-        *within_one_step(
-            *files(name, "manifests/etcd.yaml", "/var/lib/etcd/member"),
-            *files(name, "/var/lib/kubelet/pki/kubelet-client-current.pem"),
-        ),
+        *files(name, "manifests/etcd.yaml", "/var/lib/kubelet/config.yaml"),
+        *within_one_step(*files(name, "/var/lib/kubelet/pki/kubelet-client-current.pem", "/var/lib/etcd/member")),
+        file(name, f"{signs.KUBERNETES}/manifests/etcd.yaml", holds="state=existing", what="etcd protected"),
+        *files(name, "manifests/kube-apiserver.yaml"),
         api_object(name, "API", "/api/v1/namespaces/default", by=name),
         api_object(name, "kubeadm-config", f"{CONFIG_MAPS}/kubeadm-config", by=name),
         api_object(name, "kubelet-config", f"{CONFIG_MAPS}/{RELEASE.kubelet_config_map}", by=name),

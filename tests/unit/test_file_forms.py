@@ -18,14 +18,13 @@ from hypothesis import strategies as st
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, environment_file, yaml_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._control_plane import cluster_ca
 from ansible_collections.kubeadm.ha.plugins.module_utils._coredns import corefile
-from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import endpoints
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import endpoints, initial_state
 from ansible_collections.kubeadm.ha.plugins.module_utils._facts import cluster_facts, facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._inspection import kubelet_start, next_start, probes
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, kubelet_flags, patches
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import components, kubeconfig, published_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import keys
-from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.control_plane import settings
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.yaml_forms import forms, pod_forms
 
@@ -80,11 +79,11 @@ def test_member_has_its_data_folder_and_its_image(text):
 
 @given(pod_forms(ETCD))
 def test_changes_of_a_manifest_change_nothing_else(text):
-    changed = static_pods.with_image(restore_steps.protected(text), "other/etcd:2")
+    changed = static_pods.with_image(initial_state.protected(text), "other/etcd:2")
     assert static_pods.flags_of(changed) == {**static_pods.flags_of(text), "initial-cluster-state": "existing"}
     assert (static_pods.image_of(changed), static_pods.etcd_folder_of(changed)) == ("other/etcd:2", "/srv/restored")
     assert changed.count("decoy:1") >= json.dumps(yaml_text.load(text, "")).count("decoy:1")
-    assert restore_steps.protected(changed) == changed
+    assert initial_state.protected(changed) == changed
 
 
 @given(pod_forms(SERVER))

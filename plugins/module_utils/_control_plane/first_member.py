@@ -16,10 +16,10 @@ from .._common import constants, wait
 from .._common.files import read_text, write_atomic
 from .._common.https_json import Document
 from .._etcd import data_dir as etcd_data
+from .._etcd import initial_state
 from .._kubeadm import config as kubeadm_config
 from .._kubeadm.command import Kubeadm, flags
 from .._node import api_servers, etcd_protection, stopped_pods
-from .._snapshot import restore_steps
 from .._system import systemd
 from . import manifest_rewrite
 
@@ -71,7 +71,7 @@ class FirstMember:
     def _protected_manifest(self) -> str:
         os.makedirs(constants.MANIFESTS, exist_ok=True)
         manifest = manifest_rewrite.rendered(self._kubeadm, self._write_manifest)[stopped_pods.ETCD]
-        return restore_steps.protected(manifest) if etcd_protection.begins_new_cluster(manifest) else manifest
+        return initial_state.protected(manifest) if etcd_protection.begins_new_cluster(manifest) else manifest
 
     def _write_manifest(self) -> None:
         self._run("etcd", "local", *self._patch_arguments)

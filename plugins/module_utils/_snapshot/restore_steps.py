@@ -19,11 +19,12 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlsplit
 
-from .._common import constants, pod_manifest, yaml_text
+from .._common import constants, yaml_text
 from .._common.https_json import url
 from .._common.problems import Problem
 from .._etcd import client as etcd
 from .._etcd import data_dir as etcd_data
+from .._etcd import initial_state
 from .._etcd import static_pod as etcd_pod
 from .._kubeadm import config as kubeadm_config
 from .._node import pod_logs, static_pods
@@ -59,7 +60,6 @@ LOG_BYTES = 2 * 64 * 1024 * 1024
 POD = "etcd-restore"
 RESTORE_CONTAINER, ETCD_CONTAINER = "restore", "etcd"
 
-_STATE = "initial-cluster-state"
 
 Release = tuple[int, ...]
 
@@ -270,27 +270,15 @@ _NOT_PASSED_ON = frozenset(
 )
 
 
-def protected(manifest: str) -> str:
-    """The manifest with ``--initial-cluster-state=existing``. Without its data, etcd then starts no empty cluster."""
-    has_state = _STATE in static_pods.flags_of(manifest)
-
-    def change(name: str, value: str) -> list[tuple[str, str]]:
-        if name == _STATE:
-            return [(name, "existing")]
-        return [(name, value), (_STATE, "existing")] if name == "initial-cluster" and not has_state else [(name, value)]
-
-    return pod_manifest.with_flags(manifest, change)
-
-
 def protected_configuration(cause: str) -> str:
-    """The same change in the kubeadm configuration of an etcd host, in each version of its API."""
+    """The change of ``initial_state.protected`` in the kubeadm configuration of an etcd host, in each API."""
     documents = yaml_text.load_all(cause, constants.ETCD_CONFIGURATION)
     for document in documents:
         given = yaml_text.value_at(document, "etcd", "local", "extraArgs")
-        if isinstance(given, dict) and _STATE in given:
-            given[_STATE] = "existing"
+        if isinstance(given, dict) and initial_state.FLAG in given:
+            given[initial_state.FLAG] = "existing"
         for flag in given if isinstance(given, list) else ():
-            if flag["name"] == _STATE:
+            if flag["name"] == initial_state.FLAG:
                 flag["value"] = "existing"
     return kubeadm_config.dump(documents)
 

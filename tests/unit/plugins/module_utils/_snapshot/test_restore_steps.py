@@ -10,6 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._etcd import initial_state
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import config as kubeadm_config
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import pod_logs, static_pods
 from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import restore_steps
@@ -250,11 +251,11 @@ def test_pod_can_start_a_new_cluster_without_the_other_members() -> None:
 
 
 def test_manifest_then_has_the_state_of_an_existing_cluster() -> None:
-    once = restore_steps.protected(MANIFEST)
+    once = initial_state.protected(MANIFEST)
     assert static_pods.flags_of(once) == {**MEMBER.flags, "initial-cluster-state": "existing"}
-    assert restore_steps.protected(once) == once
+    assert initial_state.protected(once) == once
     began = once.replace("state=existing", "state=new")
-    assert restore_steps.protected(began) == once
+    assert initial_state.protected(began) == once
 
 
 def test_kubeadm_configuration_changes_like_the_manifest() -> None:
