@@ -86,7 +86,9 @@ def statistics(name, *, spare=False):
         "s.sendall(b'show stat\\n'); print(s.makefile().read())"
     )
     titles, *rows = (line.split(",") for line in host(name).run("python3 -c %s", ask).stdout.splitlines() or [""])
-    found = (dict(zip(titles, row)) for row in rows if row[1:] and row[1].startswith("spare") == spare)
+    found = (
+        dict(zip(titles, row)) for row in rows if row[0] == "kube_apiserver" and row[1].startswith("spare") == spare
+    )
     return {one["addr"].rpartition(":")[0]: one for one in found if one.get("addr") and one["status"] != "MAINT"}
 
 
