@@ -54,7 +54,7 @@ frontend {servers.BACKEND}
 
 backend {servers.BACKEND}
     balance roundrobin
-    use-server {servers.OWN} unless {{ str({servers.OWN}),in_table(readiness) }}
+    use-server {servers.OWN} unless {{ str({servers.OWN}),table_gpt0(readiness) gt 0 }}
     option allbackups
     # With anonymous requests disabled, an API server answers 401, and counts as ready.
     # It has two checks of etcd, and both together can take too long.
@@ -73,8 +73,8 @@ backend {servers.BACKEND}
     # An overloaded server also fails its checks. If all fail, these slots reach the same servers without checks.
     server-template spare {len(servers.SPARES)} 127.0.0.1:{servers.API_PORT} disabled backup no-check
 
-# The checks pass through here. For 30 s after a server has announced its shutdown, a failure becomes the status 404.
-# Then the server gets no new connections, but may finish its requests. It cannot do that without its etcd (gpt0).
+# The checks pass through here. After a server has announced its shutdown (gpt0), a failure becomes the status 404.
+# Then it gets no new connections, but may finish its requests. That ends when it is back, lacks etcd, or after 30 s.
 listen readiness
     mode http
     bind {READINESS_SOCKET} mode 600 user haproxy
@@ -85,11 +85,10 @@ listen readiness
     http-request set-dst-port req.fhdr(x-haproxy-server-state),field(3,;),field(2,=)
     http-request set-var(txn.server) req.fhdr(x-haproxy-server-state),field(4,;),field(2,/)
     http-response wait-for-body time 1s
-    http-response track-sc0 var(txn.server) if {{ res.body -m sub [-]shutdown }}
-    http-response sc-set-gpt0(0) 1 if {{ res.body -m sub [-]etcd }}
-    acl is_stopping var(txn.server),in_table
-    acl lacks_etcd var(txn.server),table_gpt0 gt 0
-    http-after-response set-status 404 if {{ status ge 500 }} is_stopping !lacks_etcd
+    http-response track-sc0 var(txn.server)
+    http-response sc-set-gpt0(0) 1 if {{ res.body -m sub [-]shutdown }}
+    http-response sc-set-gpt0(0) 0 if {{ status lt 500 }} || {{ res.body -m sub [-]etcd }}
+    http-after-response set-status 404 if {{ status ge 500 }} {{ var(txn.server),table_gpt0 gt 0 }}
     server checked 0.0.0.0 ssl verify none
 """
 
