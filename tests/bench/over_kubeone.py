@@ -158,11 +158,11 @@ def figures():
         sys.exit(f"KUBEONE must name the program kubeone. It is {kubeone.PROGRAM}.")
     if newest() == RELEASE.version or not RELEASE.etcd:
         sys.exit("The comparison with KubeOne needs KUBERNETES_VERSION=1.33:1.34.")
+    theirs = measure("KubeOne", runs_of_kubeone)
     ours = measure("this collection", our_runs)
     # KubeOne restarts etcd in each upgrade, also with the same image.
     with_new_etcd = measure("this collection with a new etcd", partial(our_runs, etcd_tag=NEW_ETCD))[-1]
     if json.dumps([pod["spec"] for pod in listed("pods")]).count(f"{ETCD_IMAGE}:{NEW_ETCD}") != len(CONTROL_PLANES):
         sys.exit("The upgrade has not changed etcd.")
-    theirs = measure("KubeOne", runs_of_kubeone)
     found = [figure(step.name, *both, step.limit, step.goal) for step, *both in zip(STEPS, ours, theirs, strict=True)]
     return [*found, figure("new_etcd", with_new_etcd, theirs[-1], NEW_ETCD_LIMIT)]

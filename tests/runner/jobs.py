@@ -3,11 +3,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import subprocess
 import tempfile
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -94,6 +95,17 @@ class _Started:
         if not job.files:
             results[0].seconds = round(time.monotonic() - self._began)
         return results
+
+
+@contextlib.contextmanager
+def in_idle_time(job: Job) -> Iterator[Callable[[], list[Result]]]:
+    """Start a job that gets a processor only while nothing else wants it. Yield a function that waits for it."""
+    with tempfile.TemporaryDirectory() as folder:
+        started = _Started(replace(job, command=["chrt", "--idle", "0", *job.command]), Path(folder), buffered=True)
+        try:
+            yield started.finish
+        finally:
+            started.process.terminate()
 
 
 def run(jobs: Sequence[Job], at_once: int = 1) -> list[Result]:

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from passed import Digests
 
-from .jobs import Job, job_for, make, pytest_command, run, with_newest_ansible
+from .jobs import Job, in_idle_time, job_for, make, pytest_command, run, with_newest_ansible
 from .results import Result, print_summary, recall, remember
 from .selection import (
     CHECKS,
@@ -100,7 +100,13 @@ def _run_ci(files: list[str]) -> Iterator[Result]:
     yield from checks
     if any(result.failed for result in checks):
         return
-    builds = run([make("lab-build"), job_for("sanity"), job_for("docs")], at_once=2)
+    with in_idle_time(job_for("sanity")) as sanity:
+        yield from _run_on_the_lab(files, tries_newest)
+        yield from sanity()
+
+
+def _run_on_the_lab(files: list[str], tries_newest: bool) -> Iterator[Result]:
+    builds = run([make("lab-build"), job_for("docs")], at_once=2)
     yield from builds
     if any(result.failed for result in builds if result.name == "lab-build"):
         return
@@ -109,7 +115,7 @@ def _run_ci(files: list[str]) -> Iterator[Result]:
         command = pytest_command(unit_files_with_ansible(), MARKS_OF_CI)
         jobs.append(with_newest_ansible(Job("unit", command, {"UNIT_EXAMPLES": "1"})))
     yield from run(jobs, at_once=2)
-    # Nothing runs beside the clusters, because etcd loses its leader on a busy machine.
+    # Nothing competes with the clusters, because etcd loses its leader on a busy machine.
     for is_newest, group in itertools.groupby(files, lambda file: tries_newest and file in FILES_WITH_NEWEST_ANSIBLE):
         together = list(group)
         job = Job("clusters", pytest_command(together, MARKS_OF_CI), files=together)

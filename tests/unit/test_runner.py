@@ -112,9 +112,10 @@ def test_ci_runs_checks_then_suites_without_hosts_then_clusters_without_the_cach
     done = run(clone, tests=tests)
     assert done.end == (0, f"{11 + len(CLUSTER_FILES)} passed, 0 failed")
     assert set(done.ran[:4]) == CHECKS
-    assert set(done.ran[4:7]) == BUILDS
-    assert set(done.ran[7:11]) == {UNIT, *WITHOUT_HOSTS}
-    assert done.ran[11:] == CLUSTER_FILES
+    done.ran.remove("sanity")  # it runs beside the others
+    assert set(done.ran[4:6]) == {"lab-build", "docs"}
+    assert set(done.ran[6:10]) == {UNIT, *WITHOUT_HOSTS}
+    assert done.ran[10:] == CLUSTER_FILES
     assert f"collected {len(CLUSTER_FILES) - len(NEWEST_FILES)} items" in done.output
 
 
@@ -139,7 +140,7 @@ def test_python_that_is_too_old_for_the_newest_ansible_is_refused():
 
 def test_ci_reverses_the_cluster_files_and_counts_each(clone):
     done = run(clone, REVERSE="1", tests={CLUSTER_FILES[0]: "assert False", CLUSTER_FILES[1]: "pytest.skip()"})
-    assert (done.code, done.ran[11:]) == (1, CLUSTER_FILES[::-1])
+    assert (done.code, [name for name in done.ran if name in CLUSTER_FILES]) == (1, CLUSTER_FILES[::-1])
     assert [done.table[file] for file in CLUSTER_FILES[:3]] == [(0, 1, 0), (0, 0, 1), (1, 0, 0)]
 
 
