@@ -29,6 +29,7 @@ from .._common.https_json import JsonClient, RequestFailed, url
 from .._common.problems import Problem, Refusal, refuse
 from .._etcd import client as etcd
 from .._etcd import data_dir as etcd_data
+from .._etcd import initial_state
 from .._kubernetes import client as kube_api
 from .._node import pod_logs, static_pods, stopped_pods
 from .._pki import x509
@@ -432,7 +433,7 @@ class Restorer:
         text = read_text(path)
         if text is not None:
             _rewrite(constants.ETCD_CONFIGURATION, restore_steps.protected_configuration)
-            _rewrite(path, restore_steps.protected)
+            _rewrite(path, initial_state.protected)
             stopped_pods.put_back([stopped_pods.ETCD])
             # A kubelet that has had no API since its start does not notice that the old pod is gone.
             self._restart_kubelet()
