@@ -23,7 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import stream
 # Debian's releases have 3.4 and 3.5.
 BOTH = pytest.mark.parametrize(
     "local_etcd",
-    [EtcdKind("bookworm", heartbeat=200), EtcdKind("forky", heartbeat=200)],
+    [pytest.param(EtcdKind("bookworm", heartbeat=200), marks=pytest.mark.on_demand), EtcdKind("forky", heartbeat=200)],
     indirect=True,
     ids=["3.4", "3.5"],
 )

@@ -103,6 +103,12 @@ def test_members_with_much_free_space_are_defragmented_the_leader_last(local_etc
     assert not ask(local_etcd, "/kv/range", key=b64encode(b"/kubeadm.ha/membership").decode()).get("kvs")
 
 
+@pytest.mark.parametrize(
+    "local_etcd",
+    [pytest.param(EtcdKind("bookworm"), marks=pytest.mark.on_demand), EtcdKind("forky")],  # 3.4 needs three minutes
+    indirect=True,
+    ids=["3.4", "3.5"],
+)
 def test_lack_of_space_ends(local_etcd: LocalEtcd, run: Run) -> None:
     fill(local_etcd, same_key=True)
     made = run()

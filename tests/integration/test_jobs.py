@@ -45,7 +45,14 @@ def test_encryption_names_the_control_planes_that_do_not_answer(inventory: Path)
     assert "[EtcdUnreachable]" in run.output
 
 
-@pytest.mark.parametrize("book", [book for book, names in OPTIONAL_TEXTS.items() if names])
+@pytest.mark.parametrize(
+    "book",
+    [
+        pytest.param(book, marks=[] if book in ("recover.yml", "upgrade.yml") else pytest.mark.on_demand)
+        for book, names in OPTIONAL_TEXTS.items()
+        if names
+    ],
+)
 def test_blank_answers_are_the_same_as_none(inventory: Path, book: str) -> None:
     """AWX writes a blank answer as ``!unsafe ''``. ansible-core 2.19 reads this as null, and 2.18 as empty text."""
 
