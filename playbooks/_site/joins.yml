@@ -117,7 +117,7 @@
         owner: site
       delegate_to: "{{ cluster_plan_made.api_host }}"
 
-# After the joins, the other members and API servers serve during the restart.
+# After the joins, the other members serve during the restart.
 - name: Keep etcd from beginning a new cluster after a loss of its data
   hosts: plan_etcd_restart:plan_etcd_watch
   gather_facts: false

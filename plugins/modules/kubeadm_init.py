@@ -17,7 +17,7 @@ description:
     new ones. It also renames the data of etcd if the first start was interrupted before the election of a leader. If an
     API server has already used these files, the module does not rename them.
   - A stacked etcd starts first, and then gets C(--initial-cluster-state=existing). See M(kubeadm.ha.etcd_protection).
-    This is left out if you skip other phases than those of addons.
+    If you skip other phases than those of addons, it gets the systemd unit of that module instead.
   - From kubeadm 1.31 on, the timeout of API calls is that of the control plane's start, by default four minutes. To
     change it, set C(timeouts.kubernetesAPICall) in O(node).
   - From 1.27 on, the API server gets C(--shutdown-delay-duration=3s) and
@@ -270,6 +270,7 @@ def initialise(module: AnsibleModule, lock: int) -> dict[str, Any]:
             config=kubeadm_config.dump(documents),
             secrets=kubeadm_config.secrets(documents),
         )
+        first_member.watch_unless_protected(module.run_command)
     aside = [*incomplete, *([f"{data}/member"] if half_started else [])]
     moved = [{"before_header": path, "after_header": f"{path}{ASIDE}", "before": "", "after": ""} for path in aside]
     diff = [*moved, *(change.diff() for change in files), shown("kubeadm init", documents)]

@@ -121,6 +121,11 @@ def test_build_has_no_empty_banner_and_ends_with_its_summary(build: Run, unchang
     assert unchanged[0].output.splitlines()[-1].startswith("kubeconfig ")
 
 
+def test_no_etcd_member_begins_a_new_cluster_without_its_data(build: Run) -> None:
+    for name in CONTROL_PLANES:
+        assert "--initial-cluster-state=existing" in host(name).check_output("pgrep --list-full --exact etcd")
+
+
 def test_build_deletes_its_credentials(build: Run) -> None:
     secrets = api().get("/api/v1/namespaces/kube-system/secrets")["items"]
     left = [

@@ -68,6 +68,14 @@ class FirstMember:
             write_atomic(constants.ETCD_MANIFEST, protected.encode(), 0o600)
         return ["preflight", "etcd"]
 
+    @staticmethod
+    def watch_unless_protected(run: systemd.Runner) -> None:
+        """Call it after ``kubeadm init``, for a member that could not start alone."""
+        manifest = read_text(constants.ETCD_MANIFEST) or ""
+        if etcd_protection.is_missing(manifest):
+            for change in etcd_protection.watch(run, manifest, initial_state.protected(manifest)):
+                change.apply()
+
     def _protected_manifest(self) -> str:
         os.makedirs(constants.MANIFESTS, exist_ok=True)
         manifest = manifest_rewrite.rendered(self._kubeadm, self._write_manifest)[stopped_pods.ETCD]

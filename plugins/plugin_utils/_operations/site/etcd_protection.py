@@ -21,8 +21,7 @@ def steps(wanted: Wanted, observations: build.Observations, plan: build.Plan) ->
     created, unprotected = [], []
     for host, kubeadm in sorted(plan.steps.items()):
         observation = observations.get(host)
-        initialises = kubeadm.action in (phases.INITIALISE, phases.RESUME) and not wanted.external_etcd
-        if initialises or kubeadm.action == phases.START:
+        if kubeadm.action == phases.START:  # the module kubeadm_init protects the first member of a stacked etcd
             created.append(host)
         elif kubeadm.action == phases.NOTHING and observation and observation.etcd.unprotected:
             unprotected.append(host)

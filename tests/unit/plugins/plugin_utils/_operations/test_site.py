@@ -90,7 +90,7 @@ def returned(
 
 @pytest.mark.parametrize("action", [phases.INITIALISE, phases.RESUME])
 def test_groups_of_the_first_control_plane(action: str) -> None:
-    assert returned(action)["groups"] == ["plan_initialise", "plan_etcd_restart"]
+    assert returned(action)["groups"] == ["plan_initialise"]
 
 
 @pytest.mark.parametrize("action", [phases.JOIN, phases.REJOIN, phases.FINISH])
