@@ -18,13 +18,15 @@ from typing import NamedTuple
 
 import kubeone
 import sites
+from kubelab.releases import order
 from kubelab.settings import HOSTS
 from measuring import Figure, lab, run, say, site, with_load
-from release import RELEASE, newest
+from release import RELEASE
 from support import eventually, host
 
 BALANCER, CONTROL_PLANES, WORKERS, NEW = "lb1", ["cp1", "cp2", "cp3"], ["w1", "w2"], "w3"
 NODES = [*CONTROL_PLANES, *WORKERS, NEW]
+TARGET = max(RELEASE.offered, key=order)
 ENDPOINT = HOSTS[BALANCER].address
 ETCD_IMAGE, NEW_ETCD = "registry.k8s.io/etcd", "3.5.99-0"
 KUBECTL = "kubectl --kubeconfig /etc/kubernetes/admin.conf"
@@ -58,7 +60,7 @@ class Step(NamedTuple):
 
     @property
     def version(self):
-        return newest() if self.name == "upgrade" else RELEASE.version
+        return TARGET if self.name == "upgrade" else RELEASE.version
 
 
 STEPS = [
@@ -91,7 +93,7 @@ def our_runs(folder, etcd_tag=None):
     if etcd_tag:
         record_etcd_tag(etcd_tag)
         own.variables["cluster_configuration"] = {"etcd": {"local": {"imageTag": etcd_tag}}}
-    own.inventory(cluster_kubernetes_version=newest())
+    own.inventory(cluster_kubernetes_version=TARGET)
     yield lambda: run("ansible-playbook", "playbooks/upgrade.yml", "-i", inventory)
 
 
@@ -156,7 +158,7 @@ def figures():
         return []
     if not os.access(kubeone.PROGRAM, os.X_OK) or kubeone.PROGRAM.is_dir():
         sys.exit(f"KUBEONE must name the program kubeone. It is {kubeone.PROGRAM}.")
-    if newest() == RELEASE.version or not RELEASE.etcd:
+    if TARGET == RELEASE.version or not RELEASE.etcd:
         sys.exit("The comparison with KubeOne needs KUBERNETES_VERSION=1.33:1.34.")
     theirs = measure("KubeOne", runs_of_kubeone)
     ours = measure("this collection", our_runs)

@@ -15,6 +15,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.constants import OWN_VOLUME
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import orderly_stop
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.control_plane import SECTIONS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.files import is_below
@@ -196,6 +197,8 @@ def _is_worth_naming(name: str, fragment: Variables) -> bool:
     values = [value for _flag, value in arguments(_value(fragment))] if " --" in name else [_value(fragment)]
     if all(value in metrics.LOOPBACK_VALUES.get(name, ()) for value in values):
         return False  # cluster_expose_metrics: false writes kubeadm's own value
+    if values == [orderly_stop.FLAGS.get(name.removeprefix("kube-apiserver --"))]:
+        return False  # the collection's own
     has_zeros = name.startswith(("kube-proxy ", "kubelet logging.")) and "featureGates." not in name
     is_empty = _value(fragment) in ("", "0s", []) or (has_zeros and not _value(fragment))
     return not is_empty and not setting_names.is_of_kubeadm(name) and f" volume {OWN_VOLUME}" not in name
