@@ -64,7 +64,7 @@ _PASSED_ON = (
     "tls-private-key-file",
 )
 
-# What a restore does besides: check and prepare all hosts, and build the first control plane. See docs/performance.md.
+# What a restore does besides: check and prepare all hosts, and build the first control plane. See BENCH=restore.
 _MORE_SECONDS = 95
 
 Runner = Callable[..., tuple[int, str, str]]

@@ -96,6 +96,13 @@ def test_flag_that_an_export_withholds_is_neither_recorded_nor_removed():
     assert cluster.run().foreign == ["kube-apiserver --oidc-required-claim"]
 
 
+def test_flags_for_an_orderly_stop_are_named_only_with_other_values():
+    cluster = Cluster()
+    flags = "{shutdown-delay-duration: 9s, shutdown-watch-termination-grace-period: 20s}"
+    cluster.stored["cluster"] += f"\napiServer: {{extraArgs: {flags}}}"
+    assert cluster.run().foreign == ["kube-apiserver --shutdown-delay-duration"]
+
+
 def test_value_that_the_nodes_have_from_kubespray_stays():
     cluster = Cluster()
     cluster.run(kubelet={"maxPods": 250}, nodes=["maxPods: 250"])
