@@ -64,12 +64,12 @@ class Step(NamedTuple):
 
 
 STEPS = [
-    Step("build", WORKERS, 2, 2.5),
-    Step("second_run", WORKERS, 3, 4),
-    Step("add_worker", [*WORKERS, NEW], 5, 7),
-    Step("upgrade", [*WORKERS, NEW], 3.3, 4),
+    Step("build", WORKERS, 1.5, 2.5),
+    Step("second_run", WORKERS, 2.3, 4),
+    Step("add_worker", [*WORKERS, NEW], 2.7, 7),
+    Step("upgrade", [*WORKERS, NEW], 3, 4),
 ]
-NEW_ETCD_LIMIT = 2.7
+NEW_ETCD_LIMIT = 2.4
 
 
 def runs_of_kubeone(folder):
