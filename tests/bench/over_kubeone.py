@@ -158,7 +158,7 @@ def figures():
         return []
     if not os.access(kubeone.PROGRAM, os.X_OK) or kubeone.PROGRAM.is_dir():
         sys.exit(f"KUBEONE must name the program kubeone. It is {kubeone.PROGRAM}.")
-    if TARGET == RELEASE.version or not RELEASE.etcd:
+    if RELEASE.version == TARGET or not RELEASE.etcd:
         sys.exit("The comparison with KubeOne needs KUBERNETES_VERSION=1.33:1.34.")
     theirs = measure("KubeOne", runs_of_kubeone)
     ours = measure("this collection", our_runs)
