@@ -69,7 +69,7 @@ STEPS = [
     Step("add_worker", [*WORKERS, NEW], 2.7, 7),
     Step("upgrade", [*WORKERS, NEW], 3, 4),
 ]
-NEW_ETCD_LIMIT = 2.4
+NEW_ETCD_LIMIT = 2
 
 
 def runs_of_kubeone(folder):
