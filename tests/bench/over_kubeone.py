@@ -24,6 +24,8 @@ from measuring import Figure, lab, run, say, site, with_load
 from release import RELEASE
 from support import eventually, host
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes.client import is_ready
+
 BALANCER, CONTROL_PLANES, WORKERS, NEW = "lb1", ["cp1", "cp2", "cp3"], ["w1", "w2"], "w3"
 NODES = [*CONTROL_PLANES, *WORKERS, NEW]
 TARGET = max(RELEASE.offered, key=order)
@@ -109,12 +111,6 @@ def record_etcd_tag(new):
 def listed(kind):
     answer = host("cp1").run(f"{KUBECTL} get {kind} --all-namespaces -o json")
     return json.loads(answer.stdout)["items"] if answer.succeeded else []
-
-
-def is_ready(thing):
-    return {"type": "Ready", "status": "True"} in [
-        {key: condition[key] for key in ("type", "status")} for condition in thing["status"].get("conditions", [])
-    ]
 
 
 def timed(step, work):
