@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import itertools
 import os
@@ -20,6 +21,7 @@ from .selection import (
     CHECKS,
     CLUSTER_FILES_OF_CI,
     FILES_WITH_NEWEST_ANSIBLE,
+    STEPS_IN_IDLE_TIME,
     SUITES_WITHOUT_HOSTS,
     TESTS,
     UsageError,
@@ -100,15 +102,17 @@ def _run_ci(files: list[str]) -> Iterator[Result]:
     yield from checks
     if any(result.failed for result in checks):
         return
-    with in_idle_time(job_for("sanity")) as sanity:
+    with contextlib.ExitStack() as started:
+        waits = [started.enter_context(in_idle_time(job_for(name))) for name in STEPS_IN_IDLE_TIME]
         yield from _run_on_the_lab(files, tries_newest)
-        yield from sanity()
+        for wait in waits:
+            yield from wait()
 
 
 def _run_on_the_lab(files: list[str], tries_newest: bool) -> Iterator[Result]:
-    builds = run([make("lab-build"), job_for("docs")], at_once=2)
-    yield from builds
-    if any(result.failed for result in builds if result.name == "lab-build"):
+    (build,) = run([make("lab-build")])
+    yield build
+    if build.failed:
         return
     jobs = [job_for(name, MARKS_OF_CI) for name in SUITES_WITHOUT_HOSTS]
     if tries_newest:

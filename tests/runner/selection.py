@@ -9,7 +9,9 @@ from pathlib import Path
 
 TESTS = Path("tests")
 
-CHECKS = ["unit", "lint", "types"]
+CHECKS = ["unit", "types"]
+STEPS_IN_IDLE_TIME = ["lint", "docs", "sanity"]
+"""They have no time limits, so they can wait for a processor."""
 SUITES_WITHOUT_HOSTS = ["etcd", "kubeadm", "integration"]
 # They share a saved cluster, which counts only for the version of Ansible that has built it.
 FILES_WITH_NEWEST_ANSIBLE = ["external/test_build.py", "external/test_failover.py"]
@@ -20,7 +22,7 @@ CLUSTER_FILES_OF_CI = [
     *FILES_WITH_NEWEST_ANSIBLE,
 ]
 
-UNDIVIDED = [*CHECKS, *SUITES_WITHOUT_HOSTS, "docs", "sanity"]
+UNDIVIDED = [*CHECKS, *SUITES_WITHOUT_HOSTS, *STEPS_IN_IDLE_TIME]
 """`make test-all` runs each of these as a whole, and all other suites file by file."""
 
 _USES_ANSIBLE = re.compile(

@@ -20,8 +20,8 @@ CLUSTER_FILES, NEWEST_FILES = SELECTION["CLUSTER_FILES_OF_CI"], SELECTION["FILES
 WITHOUT_HOSTS = ["etcd/test_a.py", "kubeadm/test_a.py", "integration/test_a.py"]
 UNIT, FIRST, SECOND, RELEASE = "unit/test_a.py", "backup/test_a.py", "backup/test_b.py", "release/test_a.py"
 FILES = [UNIT, *WITHOUT_HOSTS, *CLUSTER_FILES, FIRST, SECOND, RELEASE]
-CHECKS = {UNIT, "lint", "types", "newest-ansible"}
-BUILDS = {"lab-build", "sanity", "docs"}
+CHECKS = {UNIT, "types", "newest-ansible"}
+IDLE = {"lint", "docs", "sanity"}
 
 TEST = """
 import atexit, os, pathlib, signal, time, pytest
@@ -111,11 +111,12 @@ def test_ci_runs_checks_then_suites_without_hosts_then_clusters_without_the_cach
     tests |= dict.fromkeys(CLUSTER_FILES, "assert not {'PYTHONPATH', 'LAB_BYTECODE'} & set(os.environ)")
     done = run(clone, tests=tests)
     assert done.end == (0, f"{11 + len(CLUSTER_FILES)} passed, 0 failed")
-    assert set(done.ran[:4]) == CHECKS
-    done.ran.remove("sanity")  # it runs beside the others
-    assert set(done.ran[4:6]) == {"lab-build", "docs"}
-    assert set(done.ran[6:10]) == {UNIT, *WITHOUT_HOSTS}
-    assert done.ran[10:] == CLUSTER_FILES
+    assert set(done.ran[:3]) == CHECKS
+    for name in IDLE:  # they run beside the others
+        done.ran.remove(name)
+    assert done.ran[3] == "lab-build"
+    assert set(done.ran[4:8]) == {UNIT, *WITHOUT_HOSTS}
+    assert done.ran[8:] == CLUSTER_FILES
     assert f"collected {len(CLUSTER_FILES) - len(NEWEST_FILES)} items" in done.output
 
 
@@ -145,12 +146,16 @@ def test_ci_reverses_the_cluster_files_and_counts_each(clone):
 
 
 @pytest.mark.parametrize(
-    ("target", "ran"), [("lint", CHECKS), ("newest-ansible", CHECKS), ("lab-build", CHECKS | BUILDS)]
+    ("target", "ran"), [("types", CHECKS), ("newest-ansible", CHECKS), ("lab-build", {*CHECKS, *IDLE, "lab-build"})]
 )
 def test_ci_stops_after_a_failed_check_or_build(clone, target, ran):
     done = run(clone, FAILING=target)
     assert set(done.ran) == ran
     assert done.end == (1, f"{len(ran) - 1} passed, 1 failed")
+
+
+def test_ci_fails_if_a_step_in_idle_time_fails(clone):
+    assert run(clone, FAILING="lint").end == (1, f"{10 + len(CLUSTER_FILES)} passed, 1 failed")
 
 
 @pytest.mark.parametrize(
@@ -197,7 +202,7 @@ def test_parts_are_disjoint_complete_and_independent_of_passes_and_new_files(clo
         return [[name for name in table if name != "added/test_a.py"] for table in tables]
 
     before = parts()
-    undivided = ["unit", "lint", "types", "etcd", "kubeadm", "integration", "docs", "sanity"]
+    undivided = ["unit", "types", "etcd", "kubeadm", "integration", "lint", "docs", "sanity"]
     assert all(before)
     assert sorted(sum(before, [])) == sorted([*undivided, *CLUSTER_FILES, FIRST, SECOND, RELEASE])
     write(clone / "tests/added/test_a.py", "")
