@@ -34,9 +34,7 @@ minor_changes:
   - Plans no longer call Kubernetes 1.35 and 1.36 ``proven``, because upstream's programs of these versions are untested. Both stay accepted.
   - The manual has one page for each task, and a new one on giving access to colleagues. Update links to pages in ``docs/reference``.
 breaking_changes:
-  - >-
-    HAProxy needs version 2.4, which all accepted systems have. With ``cluster_load_balancer: local``, the first ``site.yml`` restarts
-    the proxy of each node. That ends its open connections once, so run it at a quiet time.
+  - HAProxy needs version 2.4, which all accepted systems have.
   - >-
     upgrade - from 20 workers on, the run takes several at once, as far as budgets, zones and free room allow.
     To take one at a time as before, set ``upgrade_batch=1``.

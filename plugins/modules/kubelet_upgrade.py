@@ -16,6 +16,7 @@ description:
   - A new kubelet can restart all static pods. So on a control plane, the module holds the collection's lock in etcd,
     checks that the cluster can spare the member and the API server, and hands over leadership and the virtual IP.
     For a new minor version, it stops these pods in order first, if the cluster can do without them for a long time.
+  - Also restarts the node's own proxy, if its configuration has changed since its start.
   - Drain the node first. M(kubeadm.ha.node_drain) does.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
@@ -81,10 +82,11 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import kubelet
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.command import Kubeadm, alone
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.retired import KUBELET_FLAGS
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import client as kube_api
+from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import local_proxy
 from ansible_collections.kubeadm.ha.plugins.module_utils._node import own_node
 from ansible_collections.kubeadm.ha.plugins.module_utils._node.programs import FLAGS_FILE
 from ansible_collections.kubeadm.ha.plugins.module_utils._security import node as security
-from ansible_collections.kubeadm.ha.plugins.module_utils._system import logind
+from ansible_collections.kubeadm.ha.plugins.module_utils._system import logind, systemd
 
 
 def without_removed(flags: str, version: versions.Version) -> str:
@@ -148,6 +150,10 @@ class Upgrade:
             for change in security.permissions(parts, self._module.run_command):
                 change.apply()
         self._module.run_command(["systemctl", "daemon-reload"])  # packages may have brought another unit
+        if local_proxy.installed():
+            proxy = systemd.Service(self._module, f"{local_proxy.PROXY}.service")
+            proxy.reads([local_proxy.CONFIGURATION])
+            proxy.settle()
         run = self._module.run_command
         with pod_restart.turn_of_all_pods(self._name, run, self._seconds, is_new_minor=is_new_minor):
             guarded.kubelet(self._name, run, self._seconds, self._api, works=self._works, problems=self._problems)

@@ -14,6 +14,7 @@ description:
     HAProxy has to be installed. The module does not change C(haproxy.service).
   - Runs C(local-proxy-servers.service), which reads the control planes from the API with the kubelet's certificate.
   - A change of the servers closes no connection to the others. A change of O(endpoints) restarts HAProxy.
+  - Other settings, which a new release of the collection can bring, apply from the next start of HAProxy on.
 author:
   - The kubeadm.ha developers (@kubeadm-ha)
 extends_documentation_fragment:
@@ -109,7 +110,10 @@ def install(module: AnsibleModule) -> ActionsAndDiffs:
         raise Refusal(invalid_options)
     proxy, follower = (Service(module, f"{name}.service") for name in (local_proxy.PROXY, local_proxy.FOLLOWER))
     text = local_proxy.configuration(options["endpoints"])
-    proxy.write(local_proxy.CONFIGURATION, text, validate=["haproxy", "-c", "-f", "%s"])
+    # A restart ends all connections of the node, so the other settings wait for the next one.
+    has_new_endpoints = not local_proxy.serves(options["endpoints"])
+    validation = ["haproxy", "-c", "-f", "%s"]
+    proxy.write(local_proxy.CONFIGURATION, text, validate=validation, read_at_start=has_new_endpoints)
     follower.write(local_proxy.SCRIPT, f"{WRITTEN}\n{inspect.getsource(servers)}")
     if os.path.realpath(local_proxy.PROGRAM) != os.path.realpath(haproxy):
         proxy.act(f"link {local_proxy.PROGRAM}", "ln", "--symbolic", "--force", haproxy, local_proxy.PROGRAM)

@@ -140,23 +140,10 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.files import WRITTEN, read_text
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.https_json import split_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.ports import listens
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Refusal
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import hand_edits
 from ansible_collections.kubeadm.ha.plugins.module_utils._system.systemd import Service, ServiceFailed, runs
-
-
-def listens(place: str) -> bool:
-    """Whether a process accepts connections at ``host:port``.
-
-    Raises:
-        ValueError: it has another form.
-    """
-    address = split_endpoint(place)
-    try:
-        socket.create_connection(address, timeout=2).close()
-        return True
-    except OSError:
-        return False
 
 
 def answer_to(request: str, path: str) -> list[str]:
@@ -195,7 +182,7 @@ def lack(
     """
     deadline = time.monotonic() + patience
     while True:
-        found, heard = None, not listens_on or listens(listens_on)
+        found, heard = None, not listens_on or listens(*split_endpoint(listens_on))
         lines = answer_to(reports["request"], reports["socket"]) if reports else []
         if reports and reports["answer"] not in lines:
             text = "a process with old settings" if lines else f"no answer at {reports['socket']}"

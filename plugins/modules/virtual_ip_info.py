@@ -57,13 +57,13 @@ answered_by:
   elements: str
 """
 
-import socket
 import time
 from dataclasses import dataclass
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.outcome import fail, reported
+from ansible_collections.kubeadm.ha.plugins.module_utils._common.ports import listens
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import Failure
 from ansible_collections.kubeadm.ha.plugins.module_utils._load_balancer import virtual_ip_probe
 
@@ -111,15 +111,6 @@ def see(address: str) -> Seen:
         )
     heard = virtual_ip_probe.listen(found["interface"], found["mac"], address, ASK_SECONDS)
     return Seen(virtual_ip_probe.has(links, address), tuple(sorted(heard.answered_by)))
-
-
-def listens(address: str, port: int) -> bool:
-    """Whether a program accepts connections there."""
-    try:
-        socket.create_connection((address, port), timeout=2).close()
-        return True
-    except OSError:
-        return False
 
 
 def main() -> None:

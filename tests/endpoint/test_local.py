@@ -287,6 +287,16 @@ def test_change_of_the_servers_closes_no_other_connection(cluster):
     assert seen["lost"] == 0
 
 
+def test_settings_of_another_release_close_no_connection(cluster):
+    configuration = "/etc/haproxy/local-proxy.cfg"
+    host("w1").check_output(f"sed -i 's/timeout check 4s/timeout check 3s/' {configuration}")
+    with clients("w1") as seen:
+        succeed(cluster.play("site"))
+    assert host("w1").file(configuration).contains("timeout check 4s")
+    assert seen["lost"] == 0
+    assert succeed(cluster.play("site")).changes == set()
+
+
 def test_role_removes_the_proxy_and_adds_it_to_a_running_node(cluster):
     role = "/apis/rbac.authorization.k8s.io/v1/clusterroles/kubeadm-ha:local-proxy"
     assert succeed(cluster.play(ROLE, local_proxy_state="absent")).changed == {"w1": 1, "cp3": 1}
@@ -297,6 +307,10 @@ def test_role_removes_the_proxy_and_adds_it_to_a_running_node(cluster):
     both = ["[::1]:7446", "127.0.0.1:7445"]
     succeed(cluster.play(ROLE, local_proxy_servers=[ADDRESS["cp2"]], local_proxy_endpoints=both))
     wait_for_servers(["w1"], PLANES[1:], 30)
+    succeed(cluster.play(ROLE))
+    assert not host("w1").socket("tcp://::1:7446").is_listening
+    succeed(cluster.play(ROLE, local_proxy_endpoints=both))
+    assert host("w1").socket("tcp://::1:7446").is_listening
 
 
 def test_load_balancers_serve_clients_outside(cluster):

@@ -108,6 +108,7 @@ def observe():
         flags=host(CONTROL_PLANE).check_output("ps -ww -o args= -C kube-apiserver").split(),
         keys=keys_in_etcd(),
         proxies={name: host(name).run("systemctl is-active local-proxy").stdout.strip() for name in MACHINES},
+        proxy_processes={name: host(name).check_output("systemctl show -p MainPID local-proxy") for name in MACHINES},
         server_of_worker=host(WORKER).check_output(server),
     )
 

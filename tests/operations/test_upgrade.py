@@ -37,6 +37,7 @@ def built(run):
 @pytest.fixture(scope="module")
 def upgraded(run, built):
     small_cluster.remove_flags_of_api_server("shutdown-")  # as in the clusters of release 1
+    host(WORKER).check_output("touch /etc/haproxy/local-proxy.cfg")  # as after the first run of another release
     succeed(run(NEWER, "playbooks/upgrade.yml"))
     return small_cluster.observe()
 
@@ -93,6 +94,10 @@ def test_upgraded_cluster_starts_pods_and_resolves_names(run, upgraded):
     health = succeed(run(NEWER, "playbooks/health.yml", "-e", "health_probe_pods=true"))
     assert findings(health) == set(), health.output
     assert max(waited for _started, waited in look_up(WORKER, "10.96.0.10", 2)) < 5
+
+
+def test_upgrade_restarts_only_a_proxy_with_new_settings(built, upgraded):
+    assert [name for name in MACHINES if built.proxy_processes[name] != upgraded.proxy_processes[name]] == [WORKER]
 
 
 def test_proxy_keeps_the_connections_to_its_only_api_server(upgraded):

@@ -7,12 +7,14 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 from collections.abc import Iterator, Sequence
 from functools import partial
 
 from .._common.changes import Change
-from .._common.files import WRITTEN
+from .._common.files import WRITTEN, read_text
 from .._common.https_json import split_endpoint
+from .._common.ports import listens
 from .._system import systemd
 from . import local_proxy_servers as servers
 
@@ -91,6 +93,12 @@ listen readiness
     http-after-response set-status 404 if {{ status ge 500 }} {{ var(txn.server),table_gpt0 gt 0 }}
     server checked 0.0.0.0 ssl verify none
 """
+
+
+def serves(endpoints: Sequence[str]) -> bool:
+    """Whether HAProxy runs, and has these endpoints and no others."""
+    configured = re.findall(r"(?m)^    bind (\S+)$", read_text(CONFIGURATION) or "")
+    return {*configured} == {*endpoints} and all(listens(*split_endpoint(endpoint)) for endpoint in endpoints)
 
 
 def proxy_unit() -> str:
