@@ -17,7 +17,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._common import constant
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
 from ansible_collections.kubeadm.ha.plugins.module_utils._facts import cluster_facts
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import check as kubeadm_check
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, orderly_stop
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import arguments, find
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import published_endpoint
 from ansible_collections.kubeadm.ha.plugins.module_utils._rebuild import steps
@@ -275,7 +275,7 @@ class Configuration:
         ):
             if before and before != after:
                 yield f"{subject}: {before} → {after}"
-        old, new = _flags(source.configuration), _flags(self._cluster)
+        old, new = _flags(source.configuration), _flags(orderly_stop.with_flags(self._cluster, wanted.version))
         for name in sorted(old.keys() | new.keys()):
             if source.configuration and old.get(name) != new.get(name):
                 yield f"{name}: {old.get(name, control_plane.NONE)} → {new.get(name, control_plane.NONE)}"

@@ -103,7 +103,7 @@ def _build(restore: Restore) -> list[Step]:
         _step("build the first control plane", [restore.first], "restore_first"),
         _step("restart the kubelet; the applications keep running", staying, "restore_staying"),
         _step("join the cluster", joining),
-        _step("apply the rest of the inventory, such as labels and charts, and verify the cluster", [CLUSTER]),
+        _step("apply the rest of the inventory, such as users, labels and charts, and verify the cluster", [CLUSTER]),
         _step(
             "restart each pod that has got another address from Calico since the snapshot",
             keeping_pods & hosts_with_calico(restore.observations),

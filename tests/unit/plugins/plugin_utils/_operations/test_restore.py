@@ -9,6 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants, versions
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import orderly_stop
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import files as pki
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.encryption import Keyring
 from ansible_collections.kubeadm.ha.plugins.module_utils._security.state import Security
@@ -222,7 +223,7 @@ def test_missing_keys_are_named_before_any_change(world):
 
 
 def test_only_flags_that_the_data_needs_outlast_the_inventory(world):
-    flags = {"encryption-provider-config": "/etc/own/keys.yaml", "v": "4"}
+    flags = {"encryption-provider-config": "/etc/own/keys.yaml", "v": "4", **orderly_stop.FLAGS}
     world.lose(*PLANES)
     world.saved(cluster=configuration(apiServer={"extraArgs": flags}), used_keys=["aescbc:mine"])
     assert world.codes() == {"MissingFiles"}
@@ -235,6 +236,14 @@ def test_only_flags_that_the_data_needs_outlast_the_inventory(world):
         == ["/etc/own/keys.yaml"]
     )
     assert result["differences"] == ["kube-apiserver --v: 4 → none"]
+
+
+def test_plan_names_the_flags_that_a_snapshot_of_release_1_gains(world):
+    world.lose(*PLANES)
+    assert report.result(world.restore(), 0, {})["differences"] == [
+        "kube-apiserver --shutdown-delay-duration: none → 3s",
+        "kube-apiserver --shutdown-watch-termination-grace-period: none → 20s",
+    ]
 
 
 def test_cluster_that_encrypts_keeps_doing_so_with_an_older_snapshot(world):
@@ -398,6 +407,7 @@ def test_snapshot_for_the_rollback_outlives_those_of_continued_runs(world, encry
         world.etcd("cp1", snapshots=tuple(stored))
         continued = rollback.of(wanted, world.seen, plan, f"2026010{day}T000000Z", [], encrypted=True)
         assert continued.advice == first.advice
+        assert (first.needs_this_snapshot, continued.needs_this_snapshot) == (True, False)
         stored = {continued.snapshot, *stored} - {*continued.obsolete["cp1"]}
     assert sorted(path.split("-")[1][:8] for path in stored) == ["20260101", "20260106", "20260107"]
 
