@@ -32,6 +32,11 @@
             dest: "{{ upgrade_made.snapshot }}"
             public_key: "{{ upgrade_made.snapshot_public_key }}"
 
+    - name: Print the command for a rollback
+      ansible.builtin.debug:
+        msg: "{{ upgrade_made.rollback.splitlines() }}"
+      when: upgrade_made.rollback_needs_snapshot and not ansible_check_mode
+
     - name: Delete the oldest snapshots of earlier upgrades
       ansible.builtin.file:
         path: "{{ item.1 }}"

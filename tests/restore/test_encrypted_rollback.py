@@ -50,6 +50,7 @@ def command(cluster, earlier):
     """The arguments of the rollback that the upgrade has printed."""
     run = succeed(cluster.run("upgrade", cluster_kubernetes_version=upgrade_target()))
     assert f"deletes {FOLDER}/{earlier[0]}." in run.output
+    assert run.output.index("To roll back") > run.output.index("Take an encrypted snapshot")
     return re.search(r"ansible-playbook kubeadm.ha.recover (.*)", run.output.partition("SUMMARY")[2])[1]
 
 

@@ -195,7 +195,7 @@ def _lines(request: Request, decisions: _Decisions, *, check_mode: bool) -> Iter
             yield from network_upgrade.unchanged_lines(upgrade, request.state, decisions.network)
         if upgrade.affects_etcd(wanted):
             yield from rollback.lines(decisions.rollback)
-    if decisions.rollback.advice and not check_mode:  # check mode takes no snapshot
+    if decisions.rollback.advice and not decisions.rollback.needs_this_snapshot and not check_mode:
         yield decisions.rollback.advice
 
 
@@ -217,6 +217,7 @@ def _values(request: Request, decisions: _Decisions) -> dict[str, Any]:
         "snapshot_public_key": decisions.snapshot_keys,
         "obsolete_snapshots": decisions.rollback.obsolete,
         "rollback": decisions.rollback.advice,
+        "rollback_needs_snapshot": decisions.rollback.needs_this_snapshot,
         # The network and etcd
         "kube_vip": upgrade.kube_vip,
         "network": vars(decisions.network) if decisions.network else {},

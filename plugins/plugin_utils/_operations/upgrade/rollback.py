@@ -40,6 +40,11 @@ class Rollback:
     advice: str = ""
     obsolete: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
+    @property
+    def needs_this_snapshot(self) -> bool:
+        """Whether the advice is good only after this run has taken its snapshot."""
+        return self.snapshot in self.advice
+
 
 def of(
     wanted: Wanted,
