@@ -21,7 +21,7 @@ SECRET_WORDS = (
 )
 """The pattern for a part of a name, in any case, that makes its value a secret."""
 # Passwords can contain @ and /. The scheme can be missing.
-_QUERY_IN_URL = re.compile(r"(?<!\w)(\w+://[^\s?'\"]+\?)[^\s'\"]+")
+_QUERY_IN_URL = re.compile(r"(?<!\w)(\w+://[^\s?'\"]+\?)[^\s'\"]+?(?=:?(?:[\s'\"]|$))")
 _LOGIN_IN_URL = re.compile(
     r"(?:(?<!\w)(\w+://)(?:[^\s/@:]*:\S*|[^\s/@]+)|(?<![\w.%+-])[\w.%+-]+:[^\s/]\S*)@(?!sha256:[0-9a-f]{64})"
 )

@@ -45,6 +45,7 @@ def test_refusal_has_all_problems_and_their_text() -> None:
     [
         ("'https://robot:s3/cr@et@r.example.com/k8s'", "'https://***@r.example.com/k8s'"),
         ("'robot:s3cret@r.example.com'", "'***@r.example.com'"),
+        ("https://example.com/pods?token=s3:cret: refused", "https://example.com/pods?***: refused"),
         ("port 6443: jane@example.com", "port 6443: jane@example.com"),
     ],
 )
