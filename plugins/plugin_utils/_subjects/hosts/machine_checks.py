@@ -361,7 +361,7 @@ def _control_groups(candidate: Candidate, version: Version, needs: Needs) -> Ite
             subject="cgroup controllers",
             found=f"no {', '.join(missing)}",
             expected=", ".join(required),
-            action="Enable them on the kernel's command line, often with cgroup_enable=memory, and reboot.",
+            action="Enable them on the kernel's command line, as in cgroup_enable=memory, and reboot.",
             code="SystemVerification",
         )
         yield Finding(FAIL, problem)

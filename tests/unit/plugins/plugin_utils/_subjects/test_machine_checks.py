@@ -11,6 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.versions import Version
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._frame import advice
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import machine_needs
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input.machine_needs import Needs
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._subjects.hosts import firewalls, machine_checks
@@ -236,6 +237,7 @@ def test_missing_controller_is_refused() -> None:
     (finding,) = check(cgroups={"version": 2, "controllers": ["cpu", "cpuset", "pids"]})
     assert finding.problem.found == "no memory"
     assert finding.problem.code == "SystemVerification"
+    assert advice.after("site", [finding.problem], []) is None
 
 
 @pytest.mark.parametrize("address", ["", "127.0.0.1", "169.254.1.1", "0.0.0.0", "192.0.2.99", "fe80::1", "cp1"])
