@@ -95,6 +95,8 @@ security_fixes:
   - Resets and removals leave no copy of etcd on a host. With a public key in the inventory, a repair encrypts its copies.
   - A new user or group in ``cluster_users`` is a step of the plan, and needs its approval.
 bugfixes:
+  - health, recover - a stopped API server no longer counts as an unfinished change of the encryption keys.
+  - upgrade - prints the command for a rollback only when its snapshot exists.
   - upgrade - the run no longer waits two minutes for the additional pod that CoreDNS has during its rollout.
   - >-
     Beside kube-proxy, Cilium's agent could not restart on a host whose default route is in another network.

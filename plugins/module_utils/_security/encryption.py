@@ -42,7 +42,7 @@ class Keyring:
         retired: of the keys that it keeps for old snapshots.
         damaged: one of these two files, if it cannot be read.
         configuration: the file that its API server reads; empty if it reads none, and None without an API server.
-        confirmed: this server runs with the present content of the file.
+        confirmed: this server runs with the present content of the file, or will read it when it starts.
         digests: by label, what tells a key from another one with the same name.
     """
 
@@ -75,7 +75,8 @@ def observe() -> Keyring:
     active_keys = keys_by_file[constants.ENCRYPTION_FILE]
     digests = {label: hashlib.sha256(secret.encode()).hexdigest()[:8] for label, secret in active_keys.items()}
     configuration = flags.get(FLAG, "") if flags else None
-    confirmed = configuration == constants.ENCRYPTION_FILE and os.path.exists(configuration) and has_read_the_file()
+    has_file = configuration == constants.ENCRYPTION_FILE and os.path.exists(configuration)
+    confirmed = has_file and (has_read_the_file() or not stopped_pods.runs(_API_SERVER))
     return Keyring([*active_keys], [*keys_by_file[keys.RETIRED]], damaged, configuration, confirmed, digests)
 
 
