@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, Refusal
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import orderly_stop
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm.values import find, show
 from ansible_collections.kubeadm.ha.plugins.module_utils._kubernetes import node_labels
 from ansible_collections.kubeadm.ha.plugins.module_utils._runtime import container_runtimes
@@ -106,6 +107,8 @@ def _check_flags(subject: str, flags: Any, program: str) -> Problems:
             yield _invalid(
                 flag_subject, show(value), "a duration with its unit", f"Write the unit, such as {text}s or {text}h."
             )
+        elif name in orderly_stop.FLAGS and text.startswith("-"):
+            yield _invalid(flag_subject, show(value), "no negative duration", "To turn it off, write 0s.")
         elif isinstance(value, float) and not is_version and not FRACTION_FLAGS.fullmatch(str(name)):
             action = "Put it in quotes. Without them, YAML reads 1.30 as 1.3."
             yield _invalid(flag_subject, f"the decimal number {text}", "text or a whole number", action)

@@ -40,6 +40,7 @@ def zone(content, name="corp.example.com"):
         (kubelet_flags([{"name": "cloud_provider", "value": "external"}]), "Did you mean cloud-provider?"),
         ({"cluster_configuration": {"controllerManager": {"extraArgs": {"cloud-provider": "hcloud"}}}}, "external"),
         ({"cluster_configuration": {"apiServer": {"extraArgs": {"eventTtl": "1h"}}}}, "Did you mean event-ttl?"),
+        ({"cluster_configuration": {"apiServer": {"extraArgs": {"shutdown-delay-duration": "-5s"}}}}, "write 0s"),
         (taints({"key": "pool=gpu"}), "separate fields"),
         *((taints({"key": key}), "taints[0]") for key in ("a b", "a,b", "a\n", "a:NoSchedule")),
         (taints({"key": "a"}, {"key": "b", "value": "c d"}), "taints[1]"),
