@@ -4,11 +4,12 @@
 import pytest
 from objects import kubectl, play
 from release import upgrade_arguments, upgrade_target
-from support import host, succeed
+from support import findings, host, succeed, wait_until_ready
 
 pytestmark = pytest.mark.state("stacked", older=True)
 
 KUBELET = "/usr/local/bin/kubelet"
+DROP_IN = "/etc/systemd/system/kubelet.service.d/broken.conf"
 
 
 def node(field):
@@ -17,6 +18,22 @@ def node(field):
 
 def upgraded(book, *argv, **variables):
     return play(book, *upgrade_arguments(), *argv, **variables)
+
+
+def test_failed_kubelet_of_a_control_plane_is_the_one_cause_of_its_stopped_pods():
+    condition = f"[Service]\nExecStartPre=/bin/sh -c '! {KUBELET} --version | grep -q {upgrade_target()}'"
+    host("cp1").check_output(f"echo %s >{DROP_IN} && systemctl daemon-reload", condition)
+    failed = upgraded("upgrade")
+    assert "no process of etcd, kube-apiserver" in failed.output
+    report = upgraded("health")
+    assert "Error: cp1: kubelet" in report.output
+    assert "Error: cp1: etcd" not in report.output
+    assert "EncryptionIncomplete" not in findings(report)
+    diagnosis = upgraded("recover").output.partition("SUMMARY")[2]
+    assert (diagnosis.count("Unfinished: upgrade"), diagnosis.count("Unfinished: ")) == (1, 1)
+    assert "write all Secrets again" not in diagnosis
+    host("cp1").check_output(f"rm {DROP_IN} && systemctl daemon-reload && systemctl restart kubelet")
+    wait_until_ready()
 
 
 def test_node_stays_cordoned_until_the_advised_command_has_finished_it():

@@ -262,7 +262,7 @@ def turn_of_all_pods(host: str, run: systemd.Runner, patience: float, *, is_new_
     name, cluster = own_member(host, patience) if os.path.exists(constants.ETCD_MANIFEST) else ("", None)
     with guarded.turn(patience, cluster, stops_member=name, wait_until_safe=bool(name)):
         stops_first = is_new_minor and _can_stay_down(cluster)
-        with _without_pods(run) if stops_first else contextlib.nullcontext():
+        with _without_pods(host, run) if stops_first else contextlib.nullcontext():
             yield
         wait_until_healthy(host, patience)
 
@@ -273,13 +273,21 @@ def _can_stay_down(own_etcd: EtcdCluster | None) -> bool:
 
 
 @contextlib.contextmanager
-def _without_pods(run: systemd.Runner) -> Iterator[None]:
+def _without_pods(host: str, run: systemd.Runner) -> Iterator[None]:
     """Stop the kubelet, and then each pod of kubeadm before the one that it needs."""
     try:
         systemd.control(run, "stop", "kubelet.service")
         for pod in stopped_pods.found_in_place(reversed(_KNOWN)):
             _end(pod, _pids(pod))
         yield
+    except Refusal as refusal:
+        down = [pod for pod in stopped_pods.found_in_place(_KNOWN) if not _pids(pod)]
+        if not down:
+            raise
+        found = f"no process of {', '.join(down)}, which the run has stopped for the new kubelet"
+        action = "They start as soon as the kubelet works. Until then, restart no other control plane."
+        stopped = Problem(host, "static pods", found, "running ones", action, "ComponentDown")
+        raise Refusal([*refusal.problems, stopped]) from refusal
     finally:
         run(["systemctl", "start", "kubelet.service"])
 

@@ -72,11 +72,13 @@ def _goal(run: Run) -> list[object]:
 
 
 def _print_plan(run: Run, planned_steps: Sequence[Change], digest: str) -> None:
-    lines = [
-        f"Unfinished: {work.name}. Repeat its command, or run {advice.Command(work.playbook, work.variables)}"
-        for work in run.unfinished_work
-        if work.playbook != run.name
-    ]
+    lines, named = [], {run.name}
+    for work in run.unfinished_work:
+        # The command for a playbook's earlier work also finishes its hooks and its drain.
+        if work.playbook not in named or (work.variables and work.playbook != run.name):
+            command = advice.Command(work.playbook, work.variables)
+            lines.append(f"Unfinished: {work.name}. Repeat its command, or run {command}")
+        named.add(work.playbook)
     lines += approval.lines(planned_steps)
     if not planned_steps and not run.applies_plan:
         lines.append("This plan has no steps: there is nothing to change.")

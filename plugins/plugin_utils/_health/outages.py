@@ -31,7 +31,7 @@ def direct_causes(state: State, findings: Collection[Finding]) -> dict[Finding, 
     """Return the direct cause of each finding that has one. Of several causes, the first rule's counts."""
     faults = sorted((finding for finding in findings if finding.status != PASS), key=lambda finding: finding.order)
     causes: dict[Finding, Finding] = {}
-    for rule in (_on_one_host, _of_quorum, _of_api, _of_endpoint, _of_other_endpoint):
+    for rule in (_on_one_host, _of_stopped_kubelet, _of_quorum, _of_api, _of_endpoint, _of_other_endpoint):
         for effect, cause in rule(state, faults):
             causes.setdefault(effect, cause)
     return causes
@@ -70,6 +70,15 @@ def _on_one_host(_state: State, faults: Sequence[Finding]) -> Links:
         for fault in faults:
             if fault.problem.code in codes and fault.problem.host in causes:
                 yield fault, causes[fault.problem.host]
+
+
+def _of_stopped_kubelet(_state: State, faults: Sequence[Finding]) -> Links:
+    """Only the kubelet starts a static pod again."""
+    kubelets = _down(faults, ["kubelet"])
+    for program in ("etcd", *_CLIENTS_OF_ETCD):
+        for host, fault in _down(faults, [program]).items():
+            if host in kubelets and fault.problem.found.startswith("no process"):
+                yield fault, kubelets[host]
 
 
 def _of_quorum(state: State, faults: Sequence[Finding]) -> Links:

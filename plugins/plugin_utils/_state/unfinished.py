@@ -280,7 +280,9 @@ def _drain(observations: Observations, cluster: Observation) -> Iterator[Unfinis
         is_reset = cluster.ca and any(
             observation.node_name in names and not observation.ca for observation in observations.values()
         )
-        yield Unfinished(DRAIN, tuple(map(left_cordoned, names)), "recover" if is_reset else "reboot")
+        is_upgraded = any(operation == UPGRADE for operation, _hook in open_hooks(cluster).values())
+        playbook = "upgrade" if is_upgraded else "reboot"
+        yield Unfinished(DRAIN, tuple(map(left_cordoned, names)), "recover" if is_reset else playbook)
 
 
 def cordoned(cluster: Observation) -> list[str]:

@@ -23,6 +23,10 @@ def stopped(program):
     return {"health": replace(HOST, programs={program: Program(STOPPED, "", [])})}
 
 
+def without_processes(*programs):
+    return {"health": replace(HOST, programs=dict.fromkeys(programs, Program("no process", "", [])))}
+
+
 def without_endpoint(given):
     return State(given.wanted, {host: replace(seen, endpoint_answers=False) for host, seen in given.seen.items()})
 
@@ -51,6 +55,7 @@ def main_lines(made):
         (state(planes={**NO_API, "members": NO_LEADER}, cp2=stopped("kube-scheduler")), "Error: cluster: etcd"),
         (state(NOT_READY, w1=None), "Error: w1: connection"),
         (state(NOT_READY, w1=stopped("kubelet")), "Error: w1: kubelet"),
+        (state(planes={"members": ONE_LOST}, cp3=without_processes("etcd", "kubelet")), "Error: cp3: kubelet"),
         (state(planes={"members": ONE_LOST}, cp3=None), "Error: cp3: connection"),
         (State(WANTED, dict.fromkeys(NODES)), "Error: cp1, cp2, cp3, w1: connection"),
         (without_load_balancer(), "Error: lb1: connection"),

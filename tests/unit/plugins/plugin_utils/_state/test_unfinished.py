@@ -56,3 +56,11 @@ def test_cluster_of_another_installer_has_no_unfinished_work(changes):
 )
 def test_work_has_the_command_that_continues_it(changes, playbook, variables):
     assert commands(**changes) == [(playbook, variables)]
+
+
+def test_node_that_an_upgrade_has_left_cordoned_needs_no_reboot():
+    node = {"ready": True, "kubelet": "v1.34.0", "drained": True}
+    assert {playbook for playbook, _variables in commands(nodes={"w1": node})} == {"reboot"}
+    assert {playbook for playbook, _variables in commands(nodes={"w1": node | {"hook": "upgrade:probe"}})} == {
+        "upgrade"
+    }
