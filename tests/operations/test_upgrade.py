@@ -31,13 +31,13 @@ def run(tmp_path_factory):
 def built(run):
     succeed(run(OLDER, "site.yml"))
     kubectl(CONTROL_PLANE, "create secret generic kept --from-literal=key=value")
+    host(WORKER).check_output("touch /etc/haproxy/local-proxy.cfg")  # as if another release had written it
     return small_cluster.observe()
 
 
 @pytest.fixture(scope="module")
 def upgraded(run, built):
     small_cluster.remove_flags_of_api_server("shutdown-")  # as in the clusters of release 1
-    host(WORKER).check_output("touch /etc/haproxy/local-proxy.cfg")  # as after the first run of another release
     succeed(run(NEWER, "playbooks/upgrade.yml"))
     return small_cluster.observe()
 

@@ -101,9 +101,7 @@ class Forecast:
     def _node_warnings(self, node: str, pods: list[Pod]) -> Iterator[Problem]:
         """Yield a warning for each kind of pod or data that the drain of this node loses or interrupts."""
         if names := unmanaged(pods):
-            action = (
-                "Nothing creates them again, so the run refuses to begin until you delete them or approve it."
-            )
+            action = "Nothing creates them again, so the run refuses to begin until you delete them or approve it."
             yield Problem(node, "pods without a controller", listed(names), "none", action, UNMANAGED)
         if names := [f"{pod.name} ({', '.join(pod.empty_dirs)})" for pod in pods if pod.empty_dirs]:
             action = "The drain deletes their data. Copy what you need first."
