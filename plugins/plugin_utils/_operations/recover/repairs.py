@@ -12,7 +12,7 @@ from typing import Any
 
 from ansible_collections.kubeadm.ha.plugins.module_utils._common import constants
 from ansible_collections.kubeadm.ha.plugins.module_utils._common.problems import CLUSTER, Problem, some
-from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane
+from ansible_collections.kubeadm.ha.plugins.module_utils._kubeadm import control_plane, orderly_stop
 from ansible_collections.kubeadm.ha.plugins.module_utils._networks import reservations
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki.expiry import Expiry
 
@@ -170,7 +170,8 @@ def _compare_settings(wanted: Wanted, observation: Observation, configuration: M
         yield _contradiction("cluster_image_repository", repository or "none", running_repository)
 
     etcd = observation.etcd
-    manual_changes = control_plane.added_by_hand(configuration, observation.control_plane)
+    uploaded = orderly_stop.with_flags(configuration, wanted.version)
+    manual_changes = control_plane.added_by_hand(uploaded, observation.control_plane)
     manual_changes += control_plane.etcd_by_hand(configuration, etcd.flags, etcd.folder, etcd.patched)
     if manual_changes:
         running_settings = some([change.setting for change in manual_changes])

@@ -116,6 +116,11 @@ class Configuration:
     def _cluster(self) -> Mapping[str, Any]:
         return self._effective.applied["cluster_configuration"]
 
+    @cached_property
+    def _written(self) -> Mapping[str, Any]:
+        """Return the ClusterConfiguration with the flags that ``kubeadm_init`` adds."""
+        return orderly_stop.with_flags(self._cluster, self.inventory.version)
+
     @property
     def _used_collection_keys(self) -> list[str]:
         return [label for label in self.source.used_keys if keys.LABEL.fullmatch(label) and label != keys.IDENTITY]
@@ -275,7 +280,7 @@ class Configuration:
         ):
             if before and before != after:
                 yield f"{subject}: {before} → {after}"
-        old, new = _flags(source.configuration), _flags(orderly_stop.with_flags(self._cluster, wanted.version))
+        old, new = _flags(source.configuration), _flags(self._written)
         for name in sorted(old.keys() | new.keys()):
             if source.configuration and old.get(name) != new.get(name):
                 yield f"{name}: {old.get(name, control_plane.NONE)} → {new.get(name, control_plane.NONE)}"
@@ -307,7 +312,7 @@ class Configuration:
     def _set_by_hand(self, observation: Observation) -> set[str]:
         """Return the names of the flags and mounts that a person has added to the manifests of a control plane."""
         manifests, etcd = observation.control_plane, observation.etcd
-        changes = control_plane.added_by_hand(self._cluster, manifests)
+        changes = control_plane.added_by_hand(self._written, manifests)
         changes += control_plane.etcd_by_hand(self._cluster, etcd.flags, etcd.folder, etcd.patched)
         profile_paths = {path for paths in observation.security.volumes.values() for path in paths.values()}
         mounts = control_plane.mounts_by_hand(self._cluster, manifests)

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 
+from ansible_collections.kubeadm.ha.plugins.module_utils._common import versions
 from ansible_collections.kubeadm.ha.plugins.module_utils._pki import expiry
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._input import subnets
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover import recover, triage
@@ -56,13 +57,17 @@ def test_api_server_is_ended_if_kubelet_and_member_have_stopped(host, difference
     ("arguments", "image", "obstacle"),
     [
         (["cluster-cidr=10.244.0.0/16"], "registry.k8s.io", ""),
+        (["shutdown-delay-duration=3s"], "registry.k8s.io", ""),
+        (["shutdown-delay-duration=9s"], "registry.k8s.io", "cluster_configuration"),
         (["cluster-cidr=10.1.0.0/16"], "registry.k8s.io", "cluster_pod_subnet"),
         (["encryption-provider-config=/a"], "registry.k8s.io", "cluster_configuration"),
         ([], "mirror.example.com/k8s", "cluster_image_repository"),
     ],
 )
 def test_missing_config_map_is_created_only_from_an_inventory_that_describes_the_cluster(arguments, image, obstacle):
-    cluster = Damaged().converge()
+    cluster = Damaged()
+    cluster.version = versions.parse("1.33.4")
+    cluster.converge()
     cluster.finished_phases.remove("upload-config/kubeadm")
     pods = {
         "arguments": {"kube-apiserver": arguments},

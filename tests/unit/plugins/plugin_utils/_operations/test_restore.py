@@ -246,6 +246,14 @@ def test_plan_names_the_flags_that_a_snapshot_of_release_1_gains(world):
     ]
 
 
+@pytest.mark.parametrize(("delay", "warnings"), [("3s", []), ("9s", ["kube-apiserver --shutdown-delay-duration"])])
+def test_only_another_time_for_the_orderly_stop_is_dropped(world, delay, warnings):
+    configuration = world.restore(f"{ID}-1").configuration
+    pods = {"arguments": {"kube-apiserver": [f"shutdown-delay-duration={delay}"]}, "patched": {}, "mounts": {}}
+    world.change("cp1", control_plane=pods)
+    assert [problem.found for problem in configuration.dropped_settings(world.seen)] == warnings
+
+
 def test_cluster_that_encrypts_keeps_doing_so_with_an_older_snapshot(world):
     world.change(*PLANES, security=Security(keyring=Keyring([KEY], configuration=constants.ENCRYPTION_FILE)))
     world.saved(used_keys=["identity"])
