@@ -133,7 +133,8 @@ class Run:
     @property
     def contacted(self) -> set[str]:
         """Hosts that Ansible contacted or tried to contact."""
-        found = {line["on"] for line in self.tasks if line["module"] != "ansible.builtin.set_fact"}
+        without_connection = ("ansible.builtin.set_fact", "ansible.builtin.include_role")
+        found = {line["on"] for line in self.tasks if line["module"] not in without_connection}
         delegated = {name for name in found if "{{" in name}  # to each item of a loop
         items = [each["item"] for line in self.tasks if line["on"] in delegated for each in line["result"]["results"]]
         found |= {item["host"] if isinstance(item, dict) else item for item in items}
