@@ -33,11 +33,12 @@
       kubeadm.ha.control_plane_files:
         state: requested
       register: __control_plane_join_request
+      when: __control_plane_join_lacks.diff is truthy # only the decryption deletes the key
 
     - name: files | Encrypt the files for all joining hosts
       kubeadm.ha.control_plane_files:
         state: exported
-        receivers: "{{ __control_plane_join_receivers }}"
+        receivers: "{{ __control_plane_join_receivers | dict2items | selectattr('value') | items2dict }}"
       delegate_to: "{{ __control_plane_join_source }}"
       run_once: true
       register: __control_plane_join_sealed
