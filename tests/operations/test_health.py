@@ -185,7 +185,7 @@ def test_half_broken_cluster_is_not_called_healthy_and_not_upgraded(undo, tmp_pa
     assert found["w1", "StaleEndpoint"]["status"] == "fail"  # nothing listens there
     assert found["cluster", "AggregatedAPI"]["waived"] == "being removed"
     assert found["cluster", "ChangedByHand"]["status"] == "unknown"
-    flag = '{"cluster_configuration": {"apiServer": {"extraArgs": {"event-ttl": "2h"}}}}'
+    flag = '{"cluster_configuration": {"apiServer": {"extraArgs": {"shutdown-delay-duration": "9s"}}}}'
     diagnosis = playbook("-e", flag, book="playbooks/recover.yml")
     assert "No problems." not in diagnosis.output
     assert set(diagnosis.changed.values()) == {0}
@@ -290,7 +290,7 @@ def test_reboot_stops_if_an_evicted_pod_does_not_start_again(undo, tmp_path):
     assert re.search(
         r"ReplicaSet default/db-\w+: found 0 Ready pods .*exceeded quota.*\[WorkloadUnavailable]", run.output
     )
-    assert [name for name, task in run.changes if task.endswith("| Reboot")] == ["w1"]
+    assert [name for name, task in run.changes if task == "Reboot"] == ["w1"]
 
 
 def test_faults_of_hosts_and_networks_are_found(undo, tmp_path):
@@ -377,6 +377,8 @@ def test_faults_that_hurt_only_later_are_found(undo, tmp_path):
     _run, found = report(tmp_path)
     failed = {key for key, one in found.items() if one["status"] == "fail"}
     assert {*refusing, (standby, "ComponentDown"), ("w1", "Firewalld"), ("w2", "MissingKubeProxy")} <= failed
+    (holder,) = {"lb1", "lb2"} - {standby}
+    refusing |= {(standby, "ComponentDown"), (holder, "NoStandby")}
     assert errors(playbook("--check", "-e", "reboot_force=true", book="playbooks/reboot.yml")) == refusing
 
 
