@@ -69,7 +69,7 @@ def calls(folder):
 
 
 def rebooted(run):
-    return [line["on"] for line in run.tasks if line["task"].endswith("| Reboot")]
+    return [line["on"] for line in run.tasks if line["task"] == "Reboot"]
 
 
 # The worker of Ansible that runs the hook, and its parent.

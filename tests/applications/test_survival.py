@@ -155,7 +155,7 @@ def test_applications_and_changes_by_hand_survive_an_upgrade_and_all_reboots(und
     reboot = succeed(play("reboot", reboot_force=True, **given))
     visitor.ends.set()
 
-    order = [line["on"] for line in reboot.tasks if line["task"].endswith("| Reboot")]
+    order = [line["on"] for line in reboot.tasks if line["task"] == "Reboot"]
     assert order == ["cp1", "cp2", "cp3", *WORKERS, other, holder]
     assert "600Mi" in kubectl("-n kube-system get deployment coredns -o yaml")
     assert "never-printed" in kubectl("-n kube-system get daemonset kube-proxy -o yaml")

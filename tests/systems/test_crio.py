@@ -108,7 +108,7 @@ def test_builds_a_cluster_that_a_second_run_does_not_change(play):
 
 def test_reboots(play):
     run = succeed(play("-e", "reboot_force=true", book="playbooks/reboot.yml"))
-    assert {name for name, task in run.changes if task.endswith("| Reboot")} == {*MACHINES}
+    assert {name for name, task in run.changes if task == "Reboot"} == {*MACHINES}
     expect_to_work(play)
 
 
