@@ -411,7 +411,7 @@ def test_what_would_not_start_again_is_found_and_not_restarted(undo, tmp_path):
     assert found["cluster", "MissingPermissions"]["status"] == "warn"
     assert "Error: cluster: Service kube-system/kube-dns: found one that selects no Ready pod" in run.output
     reboot = playbook("--check", "-e", "reboot_force=true", book="playbooks/reboot.yml").output
-    assert {one for one in expected if f"Error: {one}" not in reboot} == {one for one in expected if one[:2] == "lb"}
+    assert {one for one in expected if f"Error: {one}" not in reboot} == set()
     upgrade = errors(playbook(*NEXT, book="playbooks/upgrade.yml"))
     assert {("w2", "MissingFiles"), ("cp1", "DamagedFile"), ("cp3", "DamagedFile")} <= upgrade
 
