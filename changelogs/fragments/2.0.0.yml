@@ -95,7 +95,6 @@ security_fixes:
   - Resets and removals leave no copy of etcd on a host. With a public key in the inventory, a repair encrypts its copies.
   - A new user or group in ``cluster_users`` is a step of the plan, and needs its approval.
 bugfixes:
-  - A control plane that needed no files for its join kept a temporary key in ``/run``.
   - health, recover - a stopped API server no longer counts as an unfinished change of the encryption keys.
   - upgrade - prints the command for a rollback only when its snapshot exists.
   - upgrade - the run no longer waits two minutes for the additional pod that CoreDNS has during its rollout.
