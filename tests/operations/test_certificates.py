@@ -10,7 +10,7 @@ import json
 
 import pytest
 from aging import age
-from support import JOBS, NODES, Run, answers, eventually, lab, node_is_ready, succeed
+from support import JOBS, NODES, Run, answers, eventually, lab, needs_attention, node_is_ready, succeed
 from support import playbook as run_playbook
 from traffic import Writer
 
@@ -39,7 +39,8 @@ def test_listing_changes_nothing() -> None:
 
 
 def test_listing_continues_without_a_host_that_does_not_answer() -> None:
-    run = succeed(playbook("-e", json.dumps({"ansible_port": "{{ 1 if inventory_hostname == 'w1' else 22 }}"})))
+    closed_port = {"ansible_port": "{{ 1 if inventory_hostname == 'w1' else 22 }}"}
+    run = needs_attention(playbook("-e", json.dumps(closed_port)))
     assert "/etc/kubernetes/pki/apiserver.crt" in run.output
     assert "[Unreachable]" in run.output
 
