@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import base64
 import json
 import os
 import re
@@ -24,7 +23,7 @@ from ansible_collections.kubeadm.ha.plugins.module_utils._snapshot import databa
 
 pytestmark = pytest.mark.state("stacked")
 
-SECRETS = "/api/v1/namespaces/default/secrets"
+CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 SECRET_VALUE = "canary-in-a-snapshot"
 # Folders in which Ansible, the collection or a killed process may leave files.
 LEFT = "/var/spool /tmp /var/tmp /run /root /dev/shm"
@@ -43,11 +42,10 @@ def cluster_id() -> str:
 
 @pytest.fixture(scope="module")
 def secret() -> Iterator[None]:
-    """A Secret that the snapshot contains."""
-    data = {"value": base64.b64encode(SECRET_VALUE.encode()).decode()}
-    api().create(SECRETS, {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "canary"}, "data": data})
+    """A value that the snapshot contains. etcd has a Secret only encrypted, so no search would find that."""
+    api().create(CONFIG_MAPS, {"metadata": {"name": "canary"}, "data": {"value": SECRET_VALUE}})
     yield
-    api().delete(f"{SECRETS}/canary")
+    api().delete(f"{CONFIG_MAPS}/canary")
 
 
 @pytest.fixture(scope="module")
@@ -64,7 +62,7 @@ def taken(owner: Owner, secret: None) -> Run:
 
 
 def found_in_clear(name: str) -> str:
-    """Files of a host that contain the Secret or the CA's key, outside etcd's and kubeadm's folders."""
+    """Files of a host that contain the secret value or the CA's key, outside etcd's and kubeadm's folders."""
     key = host(name).check_output("sed -n 2p /etc/kubernetes/pki/ca.key")
     pattern = f"-e {SECRET_VALUE} -e {key[:40]}"
     return host(name).run(f"grep -rlaF --devices=skip --exclude-dir=containerd {pattern} {LEFT}").stdout
