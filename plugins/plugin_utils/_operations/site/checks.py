@@ -582,7 +582,9 @@ def _virtual_ip(run: Run) -> ErrorsAndWarnings:
 
 
 def _dns(run: Run) -> ErrorsAndWarnings:
-    return [], cluster_dns.unavailable(run.source.dns) + cluster_dns.crowding(run.source.dns)
+    dns = run.source.dns
+    # The warnings return at the end of the run, when a step has already moved the pod.
+    return [], cluster_dns.unavailable(dns) + ([] if dns.get("movable") else cluster_dns.crowding(dns))
 
 
 def _coredns(run: Run) -> ErrorsAndWarnings:

@@ -48,7 +48,13 @@ def test_new_cluster_spreads_dns_if_other_nodes_join(workers: int, said: dict[st
 def test_running_cluster_spreads_dns_if_it_is_movable(dns: dict[str, Any], spreads: bool) -> None:
     found = made(SimulatedCluster(3, 1).converge(), dns)
     assert found.spreads_dns is spreads
-    assert ("most of 2 pods on cp1" in describe(found.warnings)) is spreads
+    assert "ClusterDNSOnOneNode" not in describe(found.warnings)
+
+
+def test_crowded_dns_is_a_warning_if_the_run_cannot_move_a_pod() -> None:
+    found = made(SimulatedCluster(3, 1).converge(), {**CROWDED, "movable": None})
+    assert not found.spreads_dns
+    assert "most of 2 pods on cp1" in describe(found.warnings)
 
 
 @pytest.mark.parametrize(("dns", "spreads"), [(SPREAD, False), (ALONE, True)])
