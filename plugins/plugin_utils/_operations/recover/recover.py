@@ -753,6 +753,10 @@ def _plan_build(
         made.after.refusals = [
             replace(one, action=action) if "upgrade.yml" in one.action else one for one in made.after.refusals
         ]
+    lost_config_maps = [one for one in made.after.refusals if one.code == "MissingConfigMap"]
+    if lost_config_maps and made.small.obstacles:
+        # site.yml would advise this repair, which has already found why it cannot create them.
+        made.after.refusals = [one for one in made.after.refusals if one not in lost_config_maps] + made.small.obstacles
     made.refusals += made.after.refusals
     made.warnings += made.after.warnings
     prepared = made.after.steps.keys() & (wanted.control_plane | wanted.workers | wanted.etcd)

@@ -81,6 +81,15 @@ def test_missing_config_map_is_created_only_from_an_inventory_that_describes_the
     assert [case.repaired for case in made.cases] == [not obstacle]
 
 
+def test_join_without_a_config_map_is_refused_with_the_cause_that_keeps_the_run_from_creating_it():
+    cluster = Damaged().converge()
+    cluster.finished_phases.remove("upload-config/kubeadm")
+    cluster.reinstall("w1")
+    pods = {"arguments": {}, "image": "mirror.example.com/k8s/kube-apiserver:v1", "patched": {}, "missing": {}}
+    made = diagnose({"cp2": {"control_plane": {**pods, "mounts": {}, "names": []}}}, cluster=cluster)
+    assert [one.subject for one in made.refusals if one.code == "MissingConfigMap"] == ["cluster_image_repository"]
+
+
 @pytest.mark.parametrize(("difference", "kept"), [("sysctl net.ipv4.ip_forward", False), ("/etc/hosts", True)])
 def test_host_is_prepared_again_for_a_kernel_setting_and_not_for_a_file(difference, kept):
     made = diagnose({"w1": {"preparation": {"differences": [difference], "plan": []}}})
