@@ -38,7 +38,7 @@
     - name: files | Encrypt the files for all joining hosts
       kubeadm.ha.control_plane_files:
         state: exported
-        receivers: "{{ __control_plane_join_receivers | dict2items | selectattr('value') | items2dict }}"
+        receivers: "{{ __control_plane_join_receivers }}"
       delegate_to: "{{ __control_plane_join_source }}"
       run_once: true
       register: __control_plane_join_sealed

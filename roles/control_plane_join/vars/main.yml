@@ -1,8 +1,8 @@
 ---
-# The public keys of the joining hosts, by host.
+# The public keys of the joining hosts that have created one, by host.
 __control_plane_join_receivers: >-
   {{ dict(ansible_play_batch | zip(ansible_play_batch | map('extract', hostvars, '__control_plane_join_request')
-  | map(attribute='public_key', default=''))) }}
+  | map(attribute='public_key', default=''))) | dict2items | selectattr('value') | items2dict }}
 # In check mode, the other control plane lacks the files that the same run would give it.
 __control_plane_join_files: >-
   {{ (__control_plane_join_listed.files + __control_plane_join_planned_files | default([])) | unique(attribute='path') }}
