@@ -104,7 +104,7 @@ def add_foreign_state(name: str) -> None:
     ]
     if name in CONTROL_PLANES:
         lines += [f"install -D -m 600 /etc/kubernetes/admin.conf {path}" for path in (OUR_CONFIG, THEIR_CONFIG)]
-        lines.append(f"printf '%s\\n' '- cluster:' '    server: https://192.0.2.1' >> {THEIR_CONFIG}")
+        lines.append(f"kubectl --kubeconfig {THEIR_CONFIG} config set-cluster theirs --server https://192.0.2.1")
     host(name).check_output("\n".join(lines))
 
 

@@ -101,7 +101,6 @@ BY_FILE = {
         "snapshot.yml",
     ),
     "tests/operations/test_obstacles.py": ("node_obstacles",),
-    "tests/operations/test_reboot_obstacles.py": ("next_boot",),
     "tests/operations/test_success.py": ("hung_api_server",),
     "tests/operations/test_total_loss.py": ("cluster_restore", "recover.yml", "recover_plan"),
     "tests/operations/test_tuned_settings.py": ("kube_proxy_settings", "kubelet_settings"),
@@ -137,6 +136,7 @@ UNRECORDED = {
     "tests/etcd/test_image.py": ("etcd_image",),  # as a function
     "tests/etcd/test_restore.py": ("etcd_restore",),  # the same
     "tests/offline/test_bundle.py": ("bundle_packages",),  # the action host_packages calls it
+    "tests/operations/test_reboot_obstacles.py": ("next_boot",),  # the action node_info calls it
     "tests/upgrade/test_kubespray.py": ("take_over_etcd.yml", "take_over_etcd_plan"),  # without the search for secrets
 }
 """These are not in recorded runs, so no record proves this list."""
