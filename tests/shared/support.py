@@ -256,7 +256,9 @@ def needs_attention(run: Run) -> Run:
 def findings(run: Run) -> set[str]:
     """The codes in the output of health.yml, without the warnings that are about this machine."""
     assert "Health of cluster" in run.output, run.output
-    return {*re.findall(r" \[(\w+)]\. ", run.output)} - WARNINGS_OF_THE_MACHINE
+    # A line that begins with <HOST> traces the connection. It also has the answer of a module that is then repeated.
+    shown = re.sub(r"(?m)^<.*", "", run.output)
+    return {*re.findall(r" \[(\w+)]\. ", shown)} - WARNINGS_OF_THE_MACHINE
 
 
 def shuffled(folder: Path, inventory: Path = INVENTORY) -> Path:
