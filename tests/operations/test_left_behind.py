@@ -76,7 +76,7 @@ def test_removal_of_a_control_plane_moves_what_the_cluster_needs_and_leaves_no_c
     host("cp1").check_output(f"rm -rf {FOLDER}-local/*")
     backup = host("cp2").check_output(f"ls {FOLDER}-local/*/* | tail -n 1")
     given = {"remove_node_name": "cp2", "remove_node_least_voters": 1}
-    assert f"copy {rollback} to cp1" in succeed(cluster.run("remove_node", "--check", **given)).output
+    assert f"cp1: copy {rollback} from cp2" in succeed(cluster.run("remove_node", "--check", **given)).output
     assert not host("cp1").file(rollback).exists
     succeed(cluster.run("remove_node", **given))
     assert host("cp1").check_output(f"sha256sum {rollback}") == checksum
