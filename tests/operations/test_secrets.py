@@ -15,6 +15,7 @@ import pytest
 from canary import WITHOUT_HOSTS
 from owner import create_owner
 from release import RELEASE
+from replacements import reinstalling_hook
 from support import CANARY, ROOT, api, extended, host, lab, playbook, succeed
 
 pytestmark = pytest.mark.state("stacked")
@@ -96,11 +97,12 @@ def test_failed_join_hides_its_secrets_and_deletes_them(failed_join: str) -> Non
 @pytest.fixture(scope="module")
 def options(tmp_path_factory: pytest.TempPathFactory) -> dict[str, dict[str, object]]:
     """Variables for the playbooks that need some."""
-    folder = tmp_path_factory.mktemp("snapshots")
+    folder, hooks = tmp_path_factory.mktemp("snapshots"), tmp_path_factory.mktemp("hooks")
     return {
         "export.yml": {"export_path": str(tmp_path_factory.mktemp("export"))},
         "recover.yml": {"recover_apply": True},
         "remove_node.yml": {"remove_node_name": "w2"},
+        "replace.yml": {"replace_hosts": "w2", "cluster_hook_reinstall": reinstalling_hook(hooks)},
         "self_hosting.yml": {"self_hosting_state": "static_pods"},
         "snapshot.yml": {"snapshot_public_key": create_owner(folder).public, "snapshot_directory": str(folder)},
     }
