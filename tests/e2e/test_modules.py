@@ -344,7 +344,13 @@ CALLS = [
     Call("etcd_maintenance", NODE, {}, refused=("kube-apiserver.yaml: found none, ", "[NotAControlPlane]")),
     Call("reboot_info", NODE, {}, changes=False),
     Call("etcd_snapshot", CONTROL_PLANE, {"dest": "/var/backups/kubeadm.ha/tried.db", "force": True}, again=True),
-    Call("etcd_snapshot", CONTROL_PLANE, {"dest": "/var/backups/kubeadm.ha/tried.db"}, refused=("[FileExists]",)),
+    Call(
+        "etcd_snapshot",
+        CONTROL_PLANE,
+        {"dest": "/var/backups/kubeadm.ha/tried.db"},
+        refused=("[FileExists]",),
+        name="existing file",
+    ),
     Call(
         "etcd_snapshot",
         CONTROL_PLANE,
