@@ -134,12 +134,14 @@ def test_applications_and_changes_by_hand_survive_an_upgrade_and_all_reboots(und
     deploy(undo)
     wait_for("-n kube-system deployment/coredns", "-n kube-system daemonset/kube-proxy")
     given = {"cluster_kubernetes_version": upgrade_target()}
-    plan = succeed(play("upgrade", "--check", "-vvv", **given)).output
+    refused = play("upgrade", "--check", "-vvv", **given)
+    assert (refused.code, refused.changes) == (2, set())
+    plan = refused.output
     assert re.search(r"limits.memory: found 600Mi, expected 170Mi.*corednsdeployment", plan)
     assert "kube-proxy containers[kube-proxy].env[PASSWORD]" in plan
     assert "never-printed" not in plan
     name, patch = re.search(
-        r"Warning: cp2: kube-scheduler .* add the patch (\S+) to cluster_patches: (.*)", plan
+        r"Error: cp2: kube-scheduler .* add the patch (\S+) to cluster_patches: ({.*})", plan
     ).groups()
     given["cluster_patches"] = {name: json.loads(patch)}
 
