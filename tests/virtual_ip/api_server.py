@@ -16,7 +16,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         if pathlib.Path(f"/run/slow-{ADDRESS}").exists():
             time.sleep(8)
-        if self.path != "/readyz":
+        if self.path.partition("?")[0] != "/readyz":
             return  # with other answers, the plan would find a cluster
         self.send_response(200)
         self.end_headers()
