@@ -97,6 +97,8 @@ security_fixes:
 bugfixes:
   - health, recover - a stopped API server no longer counts as an unfinished change of the encryption keys.
   - upgrade - prints the command for a rollback only when its snapshot exists.
+  - load_balancer - HAProxy no longer logs each check of keepalived, which was one line a second.
+  - recover - if the inventory keeps the run from creating a lost ConfigMap, the error says so, and no longer advises the same command.
   - upgrade - the run no longer waits two minutes for the additional pod that CoreDNS has during its rollout.
   - >-
     Beside kube-proxy, Cilium's agent could not restart on a host whose default route is in another network.

@@ -75,6 +75,11 @@ def test_one_host_has_the_virtual_ip_and_api_servers_answer_there(pair: Run) -> 
     eventually(lambda: answered() in API_SERVERS.values(), "an API server answers at the virtual IP")
 
 
+def test_checks_of_keepalived_do_not_fill_the_journal(pair: Run) -> None:
+    settle()
+    assert ":8405" not in host("lb1").check_output("journalctl --identifier haproxy --no-pager")
+
+
 def test_second_run_completes_an_interrupted_one_and_changes_nothing_else(pair: Run) -> None:
     settle()
     at, before = owner(), states()
