@@ -130,7 +130,7 @@ def load_balancer(export: Export, host: str, state: HostState) -> None:
     """Read the files that a run has written."""
     if bind := re.search(r"^ +bind \[?(\S+?)]?:(\d+)", state["haproxy"], re.MULTILINE):
         usual = https_json.split_endpoint(export.variables["cluster_control_plane_endpoint"])[1]
-        monitor = re.search(r"frontend monitor\n.*\n +bind \S+:(\d+)", state["haproxy"])
+        monitor = re.search(r"frontend monitor\n.*?bind \S+:(\d+)", state["haproxy"], re.DOTALL)
         export.set(
             host,
             cluster_load_balancer_bind_address=bind[1] if bind[1] != "*" else "",
