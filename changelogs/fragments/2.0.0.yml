@@ -75,6 +75,9 @@ breaking_changes:
   - >-
     A reset deletes all copies of etcd on the hosts. Move those that you need, or set ``reset_keep_snapshots``. The option ``keep_snapshots`` of
     ``kubeadm_reset`` is now false by default.
+  - >-
+    The plan refuses a name that returns to ``cluster_users``, because the former user's certificate would get the new rights.
+    Choose another name, or add ``reuse_name: true`` to the entry.
   - No run writes a key into a kubeconfig that Git tracks. Run ``git rm --cached`` for it.
   - With ``-i FOLDER``, a new kubeconfig is ``FOLDER/.kube/kubeconfig``. An existing ``FOLDER/kubeconfig`` stays in use.
   - >-

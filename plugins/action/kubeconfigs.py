@@ -60,6 +60,7 @@ class ActionModule(HostAction):
                         "days": {"type": "int"},
                         "path": {"type": "path"},
                         "bindings": {"type": "list", "elements": "dict"},
+                        "reuse_name": {"type": "bool"},
                     },
                 },
                 "user_bindings": {"type": "list", "elements": "dict", "default": []},

@@ -82,6 +82,10 @@ options:
         description: The user's roles, each with a C(cluster_role), and a C(namespace) if it is only for that one.
         type: list
         elements: dict
+      reuse_name:
+        description: Whether the plan of C(site.yml) accepts the name of a former user. This module accepts each name.
+        type: bool
+        version_added: 2.0.0
   user_bindings:
     description: The present bindings, as M(kubeadm.ha.cluster_health) returns them.
     type: list

@@ -18,6 +18,12 @@ pytestmark = [pytest.mark.state(VARIANTS), pytest.mark.usefixtures("cluster")]
 
 JANE = STATE / "jane.kubeconfig"
 PODS = "/api/v1/namespaces/shop/pods"
+RETURNED = {
+    "name": "jane",
+    "groups": ["developers"],
+    "bindings": [{"cluster_role": "view", "namespace": "shop"}],
+    "reuse_name": True,
+}
 
 
 def as_user(path: Path) -> KubeApi:
@@ -84,9 +90,19 @@ def test_removed_user_loses_her_bindings_and_new_user_gets_his(inventory: Path, 
     assert not refused(tmp_path / "joe", "/api/v1/namespaces/default/pods")
     assert refused(tmp_path / "joe", "/api/v1/nodes")
     assert set(succeed(playbook(*others, inventory=inventory)).changed.values()) == {0}
-    assert set(succeed(playbook("--limit", "cp1", inventory=inventory)).changed.values()) == {1}
+
+
+def test_former_certificate_gets_rights_again_only_on_request(inventory: Path) -> None:
+    before = JANE.read_text()
+    run = playbook("--limit", "cp1", inventory=inventory)
+    assert run.code != 0
+    assert "[FormerUser]" in run.output
+    assert refused(JANE, PODS)
+    returned = ("-e", json.dumps({"cluster_users": [RETURNED]}), "--limit", "cp1")
+    succeed(playbook(*returned, inventory=inventory))
     assert not refused(JANE, PODS)
     assert JANE.read_text() == before
+    assert set(succeed(playbook("--limit", "cp1", inventory=inventory)).changed.values()) == {0}
 
 
 def test_role_that_does_not_exist_is_refused(inventory: Path) -> None:

@@ -9,7 +9,7 @@ import difflib
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass
-from typing import Any
+from typing import Any, Optional
 
 from .._common.https_json import Document
 from .._common.problems import CLUSTER, Problem
@@ -20,15 +20,16 @@ from .client import KubeApi
 # system:masters, this binding can be removed.
 ADMINS = "kubeadm:cluster-admins"
 ADMIN = "kubeadm-ha-admin"
-# The ConfigMap with the groups of each user who has got a certificate.
+# The ConfigMap with the groups of each user who has got a certificate. A former user has None.
 RECORD = "kubeadm-ha-users"
+Record = Mapping[str, Optional[list[str]]]
 # The first minor that supports the lifetime of a certificate in its request (spec.expirationSeconds; KEP-2784).
 LIFETIME_MINOR = 22
 
 _RBAC = "rbac.authorization.k8s.io"
 RBAC_PATH = f"/apis/{_RBAC}/v1"
 LABEL, LABEL_VALUE = "kubeadm.ha/access", "user"
-_KEYS = ("name", "groups", "days", "path", "bindings")
+_KEYS = ("name", "groups", "days", "path", "bindings", "reuse_name")
 _BINDING_KEYS = ("cluster_role", "namespace")
 _USER = re.compile(r"[A-Za-z0-9][A-Za-z0-9._@+-]*")
 _NAMESPACE = re.compile(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?")
@@ -203,6 +204,8 @@ def _user_problems(user: Mapping[str, Any], version: Version | None) -> Iterable
         )
     if "path" in user and not (isinstance(user["path"], str) and user["path"]):
         yield f"path {user['path']!r}", "a path on the controller", "Correct the path, or remove it."
+    if not isinstance(user.get("reuse_name", False), bool):
+        yield f"reuse_name {user['reuse_name']!r}", "true or false", "Correct the value, or remove it."
     yield from _binding_problems(user.get("bindings", []))
 
 

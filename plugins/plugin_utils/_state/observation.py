@@ -236,7 +236,7 @@ class Observation:
     servers: Mapping[str, str] = field(default_factory=dict)
     permits_proxies: bool = False
     user_bindings: tuple[Mapping[str, Any], ...] = ()
-    user_groups: Mapping[str, list[str]] = field(default_factory=dict)
+    user_groups: Mapping[str, list[str] | None] = field(default_factory=dict)
     security: Security = field(default_factory=Security)
     releases: Mapping[str, Any] = field(default_factory=dict)
     certificate_timer: Mapping[str, Any] = field(default_factory=dict)

@@ -37,7 +37,7 @@ class Access:
     Attributes:
         administrator: the step for the administrator's kubeconfig, which a new cluster gets early.
         others: the steps for all other files, and for the roles of users.
-        refusals: the files that the run must not write.
+        refusals: the files that the run must not write, and the names that it must not use again.
         new_bindings: the roles that users get.
         record: the ConfigMap with the users and their groups, if it changes.
     """
@@ -76,10 +76,11 @@ def read(inventory: Inventory, wanted: Wanted, cluster: Observation) -> Access:
             options, present.config.ca if is_of_cluster and present else ""
         ):
             access.others.append(_file_step(f"write {_shown(path, inventory)} for OpenID Connect", path))
-    groups = {owner.name: sorted(set(owner.groups)) for owner in others}
-    if groups != cluster.user_groups:
-        access.others += _record_steps(groups, cluster.user_groups)
-        access.record = records.described(users.RECORD, groups)
+    access.refusals += _reused_names(options["users"], cluster.user_groups)
+    record = _record(others, cluster.user_groups, removed)
+    if record != cluster.user_groups:
+        access.others += _record_steps(record, cluster.user_groups)
+        access.record = records.described(users.RECORD, dict(record))
     return access
 
 
@@ -106,12 +107,37 @@ def _options(inventory: Inventory, host: str, wanted: Wanted, cluster: Observati
     }
 
 
-def _record_steps(wanted: Mapping[str, list[str]], recorded: Mapping[str, list[str]]) -> list[Step]:
+def _reused_names(listed: Sequence[Mapping[str, Any]], recorded: users.Record) -> list[Problem]:
+    former = {name for name, groups in recorded.items() if groups is None}
+    return [
+        Problem(
+            host=CLUSTER,
+            subject=f"cluster_users, {user['name']}",
+            found="the name of a former user",
+            expected="a new name, because the former certificate cannot be revoked, and would get the new rights",
+            action=f"Choose another name, such as {user['name']}-2. If that certificate has expired, or may have "
+            "these rights, add `reuse_name: true` to the entry.",
+            code="FormerUser",
+        )
+        for user in listed
+        if user["name"] in former and not user.get("reuse_name")
+    ]
+
+
+def _record(owners: Sequence[Owner], recorded: users.Record, removed: Sequence[users.Bound]) -> users.Record:
+    """Return the record after the run. Only its bindings show a user whom an earlier release has added."""
+    known = {*recorded, *(bound.binding.user for bound in removed if bound.binding)}
+    present = {owner.name: sorted(set(owner.groups)) for owner in owners}
+    return {**present, **dict.fromkeys(sorted(known - present.keys()))}
+
+
+def _record_steps(wanted: users.Record, recorded: users.Record) -> list[Step]:
     """A certificate leaves no trace in the cluster. Only the record tells a new user from a missing kubeconfig."""
     descriptions = [
-        f"record the user {name}{_in_groups(groups)}" for name, groups in wanted.items() if recorded.get(name) != groups
+        f"record {name} as a former user" if groups is None else f"record the user {name}{_in_groups(groups)}"
+        for name, groups in wanted.items()
+        if (name, groups) not in recorded.items()
     ]
-    descriptions += [f"delete the record of the user {name}" for name in sorted(recorded.keys() - wanted.keys())]
     return [Step(description, [CLUSTER]) for description in descriptions]
 
 

@@ -85,6 +85,10 @@ CODES = {
         "Restart the pods that the message names, if they use the Kubernetes API. For objects, see the log of "
         "kube-controller-manager. For kubelets, see [Replace the cluster's CA](operations/rotate_ca.md).",
     ),
+    "FormerUser": Code(
+        "A name returns to `cluster_users`. The certificate of its former user would get the new rights.",
+        "Choose another name, or [reuse this one](operations/access.md#take-it-away).",
+    ),
     "KeyMismatch": Code(
         "A certificate and its key do not belong together.",
         "Restore both from another control plane or a backup. For the API server's own certificates, run the printed "

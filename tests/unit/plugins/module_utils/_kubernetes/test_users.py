@@ -113,6 +113,7 @@ def test_valid_users_are_accepted() -> None:
         {"name": "a", "bindings": [{"cluster_role": "view", "namespace": ""}]},
         {"name": "a", "bindings": [{"cluster_role": "a/b"}]},
         {"name": "a", "role": "view"},
+        {"name": "a", "reuse_name": "false"},
     ],
 )
 def test_invalid_user_is_an_error(user: dict[str, Any]) -> None:

@@ -5,6 +5,7 @@ A new variable needs no work here if its other value follows from its declaratio
 """
 
 import json
+from dataclasses import replace
 
 import pytest
 
@@ -168,8 +169,36 @@ def test_plan_names_the_users_that_get_and_lose_roles(cluster):
         "Step for cluster: take from the user jane the role view in the namespace shop",
         "Step for controller: write night-shift.kubeconfig with a new key for the user night-shift, in the groups ops",
         "Step for cluster: record the user night-shift, in the groups ops",
-        "Step for cluster: delete the record of the user jane",
+        "Step for cluster: record jane as a former user",
     ]
+
+
+def with_record(cluster, monkeypatch, record):
+    states = {host: replace(state, user_groups=record) for host, state in cluster.states.items()}
+    monkeypatch.setattr(cluster, "states", states)
+
+
+def record_of(plan):
+    return json.loads(plan.values["users"]["record"]["data"]["record"])
+
+
+@pytest.mark.parametrize("record", [{"jane": []}, {}], ids=["recorded", "added by release 1.2"])
+def test_removed_user_is_recorded_as_a_former_one(cluster, monkeypatch, record):
+    with_record(cluster, monkeypatch, record | {"joe": None})
+    assert record_of(cluster.plan(cluster_users=[])) == {"jane": None, "joe": None}
+
+
+def test_former_user_needs_no_further_step(cluster, monkeypatch, unchanged):
+    with_record(cluster, monkeypatch, {"jane": [], "joe": None})
+    assert cluster.plan().changes == unchanged.changes
+
+
+def test_name_of_a_former_user_is_used_again_only_on_request(cluster, monkeypatch):
+    with_record(cluster, monkeypatch, {"jane": [], "joe": None})
+    (refusal,) = cluster.plan(cluster_users=[JANE, {"name": "joe"}]).refusals
+    assert (refusal.code, refusal.subject) == ("FormerUser", "cluster_users, joe")
+    accepted = cluster.plan(cluster_users=[JANE, {"name": "joe", "reuse_name": True}])
+    assert record_of(accepted) == {"jane": [], "joe": []}
 
 
 def test_kubeconfig_that_is_only_missing_is_shown_and_keeps_the_digest(cluster, unchanged, tmp_path):
@@ -190,8 +219,7 @@ def test_new_member_of_a_group_needs_an_approval_also_without_any_kubeconfig(clu
     actions = [change.action for change in plan.changes if not change.is_routine]
     assert actions == [f"record the user {listed[-1]['name']}, in the groups admins"]
     assert "Record the users" in [play["name"] for play, _hosts in site_plays.running(cluster.groups, plan)]
-    recorded = json.loads(plan.values["users"]["record"]["data"]["record"])
-    assert recorded == {user["name"]: user.get("groups", []) for user in listed}
+    assert record_of(plan) == {user["name"]: user.get("groups", []) for user in listed}
 
 
 def test_plan_checks_a_new_role_unless_a_manifest_may_bring_it(cluster, unchanged):
