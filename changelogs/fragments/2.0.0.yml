@@ -99,6 +99,7 @@ security_fixes:
   - A new user or group in ``cluster_users`` is a step of the plan, and needs its approval.
 bugfixes:
   - health, recover - a stopped API server no longer counts as an unfinished change of the encryption keys.
+  - "upgrade - with ``cluster_install_method: existing``, a new etcd no longer starts the new kubelet before its API server."
   - upgrade - prints the command for a rollback only when its snapshot exists.
   - load_balancer - HAProxy no longer logs each check of keepalived, which was one line a second.
   - recover - if the inventory keeps the run from creating a lost ConfigMap, the error says so, and no longer advises the same command.

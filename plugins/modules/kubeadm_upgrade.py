@@ -234,7 +234,8 @@ def upgrade(module: AnsibleModule, lock: int | None) -> dict[str, Any]:
             if checks := upgrade_command.preflight(version, configuration, ignored):
                 kubeadm.run(checks)
                 wanted = upgrade_command.with_version(configuration, version)
-                pod_exchange.exchange(kubeadm, host, init_phase.configuration(kubeadm, host, wanted, folder), folder)
+                config = init_phase.configuration(kubeadm, host, wanted, folder)
+                pod_exchange.exchange(kubeadm, host, config, folder, module.run_command)
             kubeadm.run(upgrade_command.for_control_plane(version, configuration, folder, ignored, bool(checks)))
     with contextlib.suppress(RequestFailed):  # upgrade_settings applies them again at the end
         kept_changes.apply(api)

@@ -10,8 +10,9 @@ certificates either. Source: cmd/kubeadm/app/phases/upgrade/staticpods.go.
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Mapping
-from functools import partial
+from functools import cache, partial
 
 from .._common import constants, wait
 from .._common.files import read_text, write_atomic
@@ -21,12 +22,16 @@ from .._kubernetes import client as kube_api
 from .._kubernetes import components
 from .._node import certificates, static_pods, stopped_pods
 from .._pki import expiry
+from .._system import systemd
 from . import guarded, init_phase, manifest_rewrite, pod_restart, signing
 
+_API_SERVER = constants.CONTROL_PLANE_PODS[0]
 _START_SECONDS = 300.0  # as in kubeadm
+_MIRROR_SECONDS = 12.0
+"""The kubelet tries to replace a mirror pod while the pod starts, which takes 10 s, and then only every 60 to 90 s."""
 
 
-def exchange(kubeadm: Kubeadm, host: str, config: str, patch_folder: str) -> None:
+def exchange(kubeadm: Kubeadm, host: str, config: str, patch_folder: str, run: systemd.Runner) -> None:
     """Renew the certificates, write the new manifests, and wait for their pods. Call it inside of ``guarded.turn``.
 
     Args:
@@ -34,6 +39,7 @@ def exchange(kubeadm: Kubeadm, host: str, config: str, patch_folder: str) -> Non
         host: the name of the node.
         config: has the new version; see ``init_phase.configuration``.
         patch_folder: see ``stacked_etcd.patched``.
+        run: runs a command.
 
     Raises:
         KubeadmFailed: kubeadm refuses the configuration. No manifest has changed.
@@ -69,11 +75,20 @@ def exchange(kubeadm: Kubeadm, host: str, config: str, patch_folder: str) -> Non
         )
 
     def write() -> bool:
-        _write(new)
+        with pod_restart.without_wait_for_watches() if _API_SERVER in new else contextlib.nullcontext():
+            _write(new)
         return True
 
+    @cache
+    def hasten_mirror_pods_once() -> None:
+        if not wait.until(lambda: _api_shows(host, new), _MIRROR_SECONDS):
+            stopped_pods.hasten_kubelet(host, run)
+
     def works(since: float) -> bool:
-        return all(pod_restart.has_restarted(pod, since) for pod in new) and _api_shows(host, new)
+        if not all(pod_restart.has_restarted(pod, since) for pod in new):
+            return False
+        hasten_mirror_pods_once()
+        return _api_shows(host, new)
 
     guarded.change(
         [*new],

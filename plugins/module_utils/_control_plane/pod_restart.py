@@ -13,7 +13,7 @@ import re
 import signal
 from collections.abc import Callable, Iterator, Sequence
 
-from .._common import constants, wait, yaml_text
+from .._common import constants, ports, wait, yaml_text
 from .._common.files import read_text
 from .._common.https_json import JsonClient, RequestFailed, unverified_context, url
 from .._common.problems import Problem, Refusal, refuse
@@ -131,12 +131,12 @@ def change_member(
         # Before the kubelet starts a changed pod, it deletes the former one from the API (DeleteMirrorPod in its
         # kubelet.go). It waits for a minute for an API server without etcd. After a restart, it does not.
         _end(stopped_pods.ETCD, old)
-        stopped_pods.restart_kubelet(name, run)
+        stopped_pods.hasten_kubelet(name, run)
         return True
 
     def undo() -> None:
         put_back()
-        stopped_pods.restart_kubelet(name, run)
+        stopped_pods.hasten_kubelet(name, run)
 
     def is_healthy() -> bool:
         return is_healthy_member(name, cluster, full=full)
@@ -201,6 +201,24 @@ def has_api_server() -> bool:
 def end_api_server() -> None:
     """End this host's API server while it still has its etcd. The kubelet starts it again. Call it inside of a turn."""
     _end(_API_SERVER, _pids(_API_SERVER))
+
+
+@contextlib.contextmanager
+def without_wait_for_watches() -> Iterator[None]:
+    """Let the body write a new manifest of the API server. Kill the former server once it has only watches left.
+
+    Without ``orderly_stop``, the kubelet would wait 30 s for them. A second SIGTERM would also end the requests.
+    """
+    if _api_server_stops_in_order():
+        yield
+        return
+    flags = static_pods.flags_of(read_text(stopped_pods.manifest(_API_SERVER)) or "")
+    address = flags.get("advertise-address", "127.0.0.1"), int(flags.get("secure-port", constants.API_PORT))
+    old = _pids(_API_SERVER) if ports.listens(*address) else []
+    yield
+    is_stopping = bool(old) and wait.until(lambda: not ports.listens(*address), _GRACE_SECONDS)
+    if is_stopping and not wait.until(lambda: not {*old} & {*_pids(_API_SERVER)}, _REQUEST_SECONDS):
+        _signal(signal.SIGKILL, old)
 
 
 def end_api_server_at_shutdown(run: systemd.Runner) -> None:
@@ -365,7 +383,7 @@ def _signal(number: signal.Signals, pids: list[int]) -> None:
 def _wait_until_started(pod: str, host: str, run: systemd.Runner, patience: float) -> None:
     """Wait until the kubelet has started the pod and it answers."""
     if not wait.until(lambda: stopped_pods.runs(pod), _PROMPT_SECONDS):
-        stopped_pods.restart_kubelet(host, run)  # then there is no reason to wait
+        stopped_pods.hasten_kubelet(host, run)  # then there is no reason to wait
     _wait_until_healthy(pod, host, patience)
 
 

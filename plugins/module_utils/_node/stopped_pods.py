@@ -109,6 +109,15 @@ def end(host: str, programs: Iterable[str], seconds: float, **flags: str) -> Non
         time.sleep(0.2)
 
 
+def hasten_kubelet(host: str, run: systemd.Runner) -> None:
+    """Restart the kubelet only to spare a wait. So not if that would start a new kubelet before its turn.
+
+    With ``cluster_install_method: existing``, users install it before an upgrade.
+    """
+    if not any(systemd.is_replaced(str(pid)) for pid in pids("kubelet")):
+        restart_kubelet(host, run)
+
+
 def restart_kubelet(host: str, run: systemd.Runner) -> None:
     """Restart the kubelet, so that it reads its manifests again. Its pods continue to run.
 

@@ -95,7 +95,7 @@ def show(run: Runner, name: str) -> Unit:
         enabled=values.get("UnitFileState") in ("enabled", "static", "indirect", "generated"),
         needs_daemon_reload=values.get("NeedDaemonReload") == "yes",
         since=time.time() - time.monotonic() + changed if changed else 0.0,
-        replaced=_is_replaced(values.get("MainPID", "0")),
+        replaced=is_replaced(values.get("MainPID", "0")),
     )
 
 
@@ -113,7 +113,7 @@ def control(run: Runner, *arguments: str) -> None:
         )
 
 
-def _is_replaced(pid: str) -> bool:
+def is_replaced(pid: str) -> bool:
     """Whether the file of a running program was replaced or removed; see proc(5)."""
     with contextlib.suppress(OSError):  # without a process, the number is 0
         return os.readlink(f"/proc/{pid}/exe").endswith(" (deleted)")
