@@ -66,5 +66,5 @@ def test_wait_ends_early_if_a_pod_can_never_start_and_the_corrected_chart_instal
 
 
 def test_chart_is_removed(site):
-    assert "demo/web  uninstall" in succeed(site(state="absent")).output
+    assert "uninstall the chart demo/web" in succeed(site(state="absent")).output
     assert objects() == ""

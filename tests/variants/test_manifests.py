@@ -98,6 +98,6 @@ def test_entry_is_removed_after_an_upgrade(cluster):
     succeed(cluster.run("upgrade"))
     expect_exposed_metrics()
     assert has_secret()
-    assert "login  remove" in succeed(cluster.run("site")).output
+    assert "remove the manifest login" in succeed(cluster.run("site")).output
     assert (text("configmap/download"), has_secret()) == ("{{ text }}", False)
     assert succeed(cluster.run("site")).changes == set()

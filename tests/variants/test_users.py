@@ -84,7 +84,7 @@ def test_removed_user_loses_her_bindings_and_new_user_gets_his(inventory: Path, 
     run = succeed(playbook(*others, inventory=inventory))
     assert "user jane: found bindings, expected none" in run.output
     assert "PRIVATE KEY" not in run.output
-    assert checked.changed == run.changed == {"cp1": 1}
+    assert checked.changed == run.changed == {"cp1": 2}  # the bindings and files, and the record of the users
     assert refused(JANE, PODS)
     assert JANE.read_text() == before
     assert not refused(tmp_path / "joe", "/api/v1/namespaces/default/pods")
