@@ -36,9 +36,10 @@ def cluster(tmp_path_factory):
         yield built
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def resolve(cluster):
-    return resolver(cluster, "w1")
+    with resolver(cluster, "w1") as function:
+        yield function
 
 
 def test_pod_gets_its_answers_from_the_cache_of_its_node(resolve):

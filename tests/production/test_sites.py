@@ -74,7 +74,8 @@ def put_behind_air_gap(cluster, bundle, forwarder):
 def expect_answer_of_forwarder(cluster):
     has_cache = "cluster_dns_cache" in cluster.variables
     before = dns_cache.queries("w1") if has_cache else 0
-    assert resolver(cluster, "w1")("www.example.org") == "192.0.2.1"
+    with resolver(cluster, "w1") as resolve:
+        assert resolve("www.example.org") == "192.0.2.1"
     if has_cache:
         assert dns_cache.queries("w1") > before
 

@@ -35,8 +35,9 @@ def answering(address):
             server.shutdown()
 
 
+@contextlib.contextmanager
 def resolver(cluster, node):
-    """Start a pod, and return a function that looks up one name in it."""
+    """Start a pod, and yield a function that looks up one name in it. Drains would refuse a pod that stays."""
     name, pods = f"resolver-{time.time_ns()}", "/api/v1/namespaces/kube-system/pods"
     cluster.api.create(pods, pod(name, node, ["sleep", "3600"]))
     eventually(lambda: cluster.api.get(f"{pods}/{name}")["status"]["phase"] == "Running", f"{name} runs")
@@ -45,4 +46,7 @@ def resolver(cluster, node):
         output = kubectl(cluster.nodes[0], f"exec -n kube-system {name} -- sh -c 'nslookup -type=a {asked}. || true'")
         return "".join(re.findall(r"Name:.*\nAddress: (\S+)", output))
 
-    return resolve
+    try:
+        yield resolve
+    finally:
+        cluster.api.delete(f"{pods}/{name}")

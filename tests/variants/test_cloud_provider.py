@@ -37,7 +37,8 @@ def node(cluster, name):
 
 def test_one_run_builds_the_cluster_and_a_chart_that_needs_initialised_nodes(cluster):
     assert [node(cluster, name)["providerID"] for name in cluster.nodes] == ["lab://cp1", "lab://cp2", "lab://cp3"]
-    assert resolver(cluster, "cp2")("kubernetes.default.svc.cluster.local") == "10.96.0.1"
+    with resolver(cluster, "cp2") as resolve:
+        assert resolve("kubernetes.default.svc.cluster.local") == "10.96.0.1"
     assert succeed(cluster.run("site")).changes == set()
 
 

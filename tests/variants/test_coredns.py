@@ -46,8 +46,8 @@ def pods(cluster):
 
 def expect_settings(cluster):
     kubectl("cp1", "rollout status deployment/coredns --namespace kube-system --timeout 120s")
-    resolve = resolver(cluster, "w1")
-    assert {name: resolve(name) for name in ANSWERS} == ANSWERS
+    with resolver(cluster, "w1") as resolve:
+        assert {name: resolve(name) for name in ANSWERS} == ANSWERS
     limits = [spec["containers"][0]["resources"]["limits"] for spec in pods(cluster).values()]
     assert limits == [{"memory": "256Mi", "cpu": "1"}] * 3
 
@@ -105,5 +105,6 @@ def test_removal_keeps_a_zone_of_somebody_else_while_a_node_is_dead(cluster):
     assert [spec["containers"][0]["resources"]["limits"] for spec in pods(cluster).values()] == [
         {"memory": "170Mi"}
     ] * 2
-    assert resolver(cluster, "cp1")("nas.own.example") == "192.0.2.4"
+    with resolver(cluster, "cp1") as resolve:
+        assert resolve("nas.own.example") == "192.0.2.4"
     assert succeed(cluster.run("site", "--limit=cp1")).changes == set()
