@@ -20,7 +20,7 @@ import yaml
 from kubelab.settings import HOSTS
 from plain_commands import commands_for
 from release import RELEASE, variables
-from support import ROOT, STATE, ansible_environment, eventually, host, lab, listing, playbook, succeed
+from support import ROOT, STATE, ansible_environment, eventually, host, lab, listing, needs_attention, playbook, succeed
 
 pytestmark = pytest.mark.state("empty")
 
@@ -150,15 +150,15 @@ class Place:
         log = self.folder / "playbook.log"
         return playbook(*argv, inventory=inventory, book=f"playbooks/{book}.yml", log=log, searched=False)
 
-    def export(self, name, *argv, hosts=None):
-        run = succeed(self.run("export", hosts or self.hosts, "-e", f"export_path={self.folder / name}", *argv))
+    def export(self, name, *argv, hosts=None, outcome=succeed):
+        run = outcome(self.run("export", hosts or self.hosts, "-e", f"export_path={self.folder / name}", *argv))
         written = [path.read_text() for path in (self.folder / name).rglob("*") if path.is_file()]
         assert SECRET not in "".join([run.output, *written])
         return self.folder / name / "hosts.yml"
 
     def plan(self, inventory):
         output = succeed(self.run("plan", inventory)).output
-        assert ": change " not in output, output
+        assert not re.search(": change (?!mode of /var/lib/etcd:)", output), output  # that mode is no setting
         assert not re.search("(add|remove) the (label|taint)", output), output
         return output
 
@@ -265,7 +265,7 @@ class TestPlainCommands:
         inventory = plain.export("first", "-vvv", "--diff")
         for name in NODES:
             assert listing(name) == before[name]
-        assert f"maxPods ({WORKER})" in plain.plan(inventory)
+        assert f"Step for {WORKER}: record the kubelet's present maxPods" in plain.plan(inventory)
         own, worker = (values(inventory, name) for name in NODES)
         assert own["cluster_control_plane_endpoint"] == f"{ADDRESS}:6443"
         assert own["cluster_configuration"]["apiServer"] == {
@@ -304,7 +304,7 @@ class TestPlainCommands:
             "kube_node": {"n": silent},
         }
         hosts = plain.write("groups", children={name: {"hosts": one} for name, one in groups.items()}, vars=plain.given)
-        inventory = plain.export("silent", hosts=hosts)
+        inventory = plain.export("silent", hosts=hosts, outcome=needs_attention)
         found = values(inventory, "n")
         assert (found["group_names"], found["cluster_node_name"], found["ansible_port"]) == (["workers"], WORKER, 1)
         assert "no answer" in report(inventory)

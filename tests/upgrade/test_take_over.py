@@ -152,7 +152,9 @@ def test_takes_over_without_a_change_of_certificates_and_manifests(cluster: Clus
 
 
 def test_upgrades_with_both_workers_in_one_batch(cluster: Cluster) -> None:
-    cluster.run("playbooks/upgrade.yml", *upgrade_arguments(), "-e", "upgrade_batch=100%")
+    # An etcd outside of the inventory has backups of its own, so the user has to choose.
+    choice = ["-e", "cluster_encryption=secretbox"] if cluster.etcd != "0" else []
+    cluster.run("playbooks/upgrade.yml", *upgrade_arguments(), *choice, "-e", "upgrade_batch=100%")
     nodes = api().get("/api/v1/nodes")["items"]
     found = {node["status"]["nodeInfo"]["kubeletVersion"] for node in nodes} | {api().get("/version")["gitVersion"]}
     assert found == {f"v{upgrade_target()}"}
