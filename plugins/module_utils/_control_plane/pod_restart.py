@@ -216,9 +216,8 @@ def without_wait_for_watches() -> Iterator[None]:
     address = flags.get("advertise-address", "127.0.0.1"), int(flags.get("secure-port", constants.API_PORT))
     old = _pids(_API_SERVER) if ports.listens(*address) else []
     yield
-    is_stopping = bool(old) and wait.until(lambda: not ports.listens(*address), _GRACE_SECONDS)
-    if is_stopping and not wait.until(lambda: not {*old} & {*_pids(_API_SERVER)}, _REQUEST_SECONDS):
-        _signal(signal.SIGKILL, old)
+    if old and wait.until(lambda: not ports.listens(*address), _GRACE_SECONDS):
+        _kill_after(_REQUEST_SECONDS, _API_SERVER, old)
 
 
 def end_api_server_at_shutdown(run: systemd.Runner) -> None:
@@ -358,15 +357,21 @@ def _restart(pod: str, host: str, run: systemd.Runner, patience: float, also_rea
 def _end(pod: str, pids: list[int]) -> None:
     """End these processes of a pod. After a while, kill them."""
     ends_by_itself = pod != _API_SERVER or _api_server_stops_in_order()
-    for number, seconds in (
-        (signal.SIGTERM, _GRACE_SECONDS if ends_by_itself else _REQUEST_SECONDS),
-        (signal.SIGKILL, _GRACE_SECONDS),
-    ):
-        _signal(number, pids)
-        if wait.until(lambda: not {*pids} & {*_pids(pod)}, seconds):
-            break
+    _signal(signal.SIGTERM, pids)
+    _kill_after(_GRACE_SECONDS if ends_by_itself else _REQUEST_SECONDS, pod, pids)
     if pids:
         static_pods.note_end(pod)
+
+
+def _kill_after(seconds: float, pod: str, pids: list[int]) -> None:
+    """Wait until these processes of a pod have ended. After this time, kill them."""
+
+    def have_ended() -> bool:
+        return not {*pids} & {*_pids(pod)}
+
+    if not wait.until(have_ended, seconds):
+        _signal(signal.SIGKILL, pids)
+        wait.until(have_ended, _GRACE_SECONDS)
 
 
 def _api_server_stops_in_order() -> bool:
