@@ -7,6 +7,7 @@ import json
 from pathlib import Path
 
 import pytest
+from charts import kubectl
 from support import STATE, api, playbook, succeed
 from variant_cluster import VARIANTS
 
@@ -90,6 +91,14 @@ def test_removed_user_loses_her_bindings_and_new_user_gets_his(inventory: Path, 
     assert not refused(tmp_path / "joe", "/api/v1/namespaces/default/pods")
     assert refused(tmp_path / "joe", "/api/v1/nodes")
     assert set(succeed(playbook(*others, inventory=inventory)).changed.values()) == {0}
+
+
+def test_repair_gives_no_rights_to_a_former_certificate(inventory: Path) -> None:
+    kubectl("cp1", "label node cp2 node-role.kubernetes.io/control-plane-")
+    run = succeed(playbook(book="playbooks/recover.yml", inventory=inventory))
+    assert "cp2" in kubectl("cp1", "get nodes --selector node-role.kubernetes.io/control-plane")
+    assert "[FormerUser]" in run.output
+    assert refused(JANE, PODS)
 
 
 def test_former_certificate_gets_rights_again_only_on_request(inventory: Path) -> None:

@@ -8,4 +8,5 @@
     cluster_verify_nodes: "{{ cluster_plan_made.nodes }}"
     cluster_verify_members: "{{ cluster_plan_made.members }}"
     cluster_verify_external_etcd: "{{ cluster_plan_made.etcd.external }}"
+    __cluster_verify_left_out: "{{ cluster_plan_made.users.left_out }}"
   run_once: true

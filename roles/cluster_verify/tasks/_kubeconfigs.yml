@@ -8,6 +8,8 @@
       if __cluster_verify_only_node | default('') else __cluster_verify_health.nodes }}
     ca_hash: "{{ __cluster_verify_health.ca | default('', true) }}"
     cluster: "{{ cluster_verify_cluster_name }}"
-    users: "{{ cluster_verify_users if __cluster_verify_with_users else [] }}"
+    users: >-
+      {{ cluster_verify_users | rejectattr('name', 'in', __cluster_verify_left_out | default([]))
+      if __cluster_verify_with_users else [] }}
     oidc: "{{ cluster_oidc | default({}, true) }}"
     user_bindings: "{{ __cluster_verify_health.user_bindings if __cluster_verify_with_users else [] }}"

@@ -37,7 +37,8 @@ class Access:
     Attributes:
         administrator: the step for the administrator's kubeconfig, which a new cluster gets early.
         others: the steps for all other files, and for the roles of users.
-        refusals: the files that the run must not write, and the names that it must not use again.
+        refusals: the files that the run must not write.
+        former_users: the entries that the run leaves out, because they have the name of a former user.
         new_bindings: the roles that users get.
         record: the ConfigMap with the users and their groups, if it changes.
     """
@@ -45,6 +46,7 @@ class Access:
     administrator: list[Step] = field(default_factory=list)
     others: list[Step] = field(default_factory=list)
     refusals: list[Problem] = field(default_factory=list)
+    former_users: dict[str, Problem] = field(default_factory=dict)
     new_bindings: list[users.Binding] = field(default_factory=list)
     record: dict[str, Any] = field(default_factory=dict)
 
@@ -56,11 +58,13 @@ def read(inventory: Inventory, wanted: Wanted, cluster: Observation) -> Access:
     if host is None:
         return Access()  # the run does not verify the cluster
     options = _options(inventory, host, wanted, cluster)
+    former_users = _reused_names(options["users"], cluster.user_groups)
+    options["users"] = [user for user in options["users"] if user["name"] not in former_users]
     administrator, *others = kubeconfig_files.owners(options)
 
     bound = map(users.Bound.from_dict, cluster.user_bindings)
     added, removed = users.decide(bound, users.wanted_bindings(options["users"]))
-    access = Access(others=_binding_steps(added, removed), new_bindings=added)
+    access = Access(others=_binding_steps(added, removed), former_users=former_users, new_bindings=added)
     for owner in (administrator, *others):
         steps = access.administrator if owner is administrator else access.others
         name = _shown(owner.path, inventory)
@@ -76,7 +80,6 @@ def read(inventory: Inventory, wanted: Wanted, cluster: Observation) -> Access:
             options, present.config.ca if is_of_cluster and present else ""
         ):
             access.others.append(_file_step(f"write {_shown(path, inventory)} for OpenID Connect", path))
-    access.refusals += _reused_names(options["users"], cluster.user_groups)
     record = _record(others, cluster.user_groups, removed)
     if record != cluster.user_groups:
         access.others += _record_steps(record, cluster.user_groups)
@@ -107,10 +110,10 @@ def _options(inventory: Inventory, host: str, wanted: Wanted, cluster: Observati
     }
 
 
-def _reused_names(listed: Sequence[Mapping[str, Any]], recorded: users.Record) -> list[Problem]:
+def _reused_names(listed: Sequence[Mapping[str, Any]], recorded: users.Record) -> dict[str, Problem]:
     former = {name for name, groups in recorded.items() if groups is None}
-    return [
-        Problem(
+    return {
+        user["name"]: Problem(
             host=CLUSTER,
             subject=f"cluster_users, {user['name']}",
             found="the name of a former user",
@@ -121,7 +124,7 @@ def _reused_names(listed: Sequence[Mapping[str, Any]], recorded: users.Record) -
         )
         for user in listed
         if user["name"] in former and not user.get("reuse_name")
-    ]
+    }
 
 
 def _record(owners: Sequence[Owner], recorded: users.Record, removed: Sequence[users.Bound]) -> users.Record:

@@ -100,7 +100,10 @@ def plan(request: Request) -> Plan:
     site.add_content(decided, _content(request, wanted, decided))
     if not decided.refusals:
         decided.access = request.read_access(wanted, cluster_state(observations, decided.api_host))
-        decided.refusals += decided.access.refusals if is_build else []  # they must not stop a repair halfway
+        if is_build:
+            decided.refusals += [*decided.access.refusals, *decided.access.former_users.values()]
+        else:  # they must not stop a repair halfway
+            decided.warnings += decided.access.former_users.values()
     if request.mode == mode.REPAIR:
         _leave_out_unannounced_encryption(decided, request.announced)
     decided.work = steps.of(wanted, observations, decided)
@@ -199,12 +202,16 @@ def _network(request: Request, wanted: Wanted) -> dict[str, Any]:
 
 
 def _users(decided: build.Plan) -> dict[str, Any]:
-    """Return the new record of the users, and the new bindings whose roles must exist before the run."""
+    """Return the new record of the users, those to leave out, and the bindings whose roles must exist already."""
     applies_manifests = any(step["action"] != COMPARE for step in decided.manifests.get("steps", ()))
     installs_network = decided.has_network_objects and not decided.network
     may_bring_roles = decided.charts or applies_manifests or installs_network or build.initialising(decided)
     bindings = [] if may_bring_roles else decided.access.new_bindings
-    return {"record": decided.access.record, "checked_bindings": [asdict(binding) for binding in bindings]}
+    return {
+        "record": decided.access.record,
+        "left_out": [*decided.access.former_users],
+        "checked_bindings": [asdict(binding) for binding in bindings],
+    }
 
 
 def _planned_files(request: Request, decided: build.Plan) -> list[dict[str, Any]]:

@@ -142,14 +142,14 @@ class RunningInventory:
             address=variables.get("cluster_node_address", state.address),
         )
 
-    def plan(self, only_on=None, **changes):
+    def plan(self, only_on=None, mode="build", **changes):
         """Return the plan for the inventory with these other values, for all hosts or ``only_on`` one."""
         hostvars = self._hostvars(changes)
         if only_on:
             hostvars = self._hostvars({}) | {only_on: hostvars[only_on]}
         variables = task_vars(hostvars, groups=self.groups)
         options = {name: option.get("default") for name, option in cluster_plan.ActionModule.OPTIONS.items()}
-        options |= {**self.groups, "scope": self.hosts, "observation": "look"}
+        options |= {**self.groups, "scope": self.hosts, "observation": "look", "mode": mode}
         if problems := action.input_problems(Inventory(options, variables, Templar(None))):
             return Plan(refusals=problems)
         with contextlib.ExitStack() as stack:

@@ -201,6 +201,17 @@ def test_name_of_a_former_user_is_used_again_only_on_request(cluster, monkeypatc
     assert record_of(accepted) == {"jane": [], "joe": []}
 
 
+@pytest.mark.parametrize("mode", ["repair", "restore"])
+def test_recovery_goes_on_without_a_former_user(cluster, monkeypatch, mode):
+    with_record(cluster, monkeypatch, {"jane": [], "joe": None})
+    joe = {"name": "joe", "bindings": [{"cluster_role": "edit"}]}
+    plan = cluster.plan(mode=mode, cluster_users=[JANE, joe])
+    assert not plan.refusals
+    assert "[FormerUser]" in plan.text
+    assert plan.values["users"] == {"record": {}, "left_out": ["joe"], "checked_bindings": []}
+    assert not [change for change in plan.changes if "joe" in change.action]
+
+
 def test_kubeconfig_that_is_only_missing_is_shown_and_keeps_the_digest(cluster, unchanged, tmp_path):
     plan = cluster.plan(cluster_kubeconfig_path=str(tmp_path / "config"))
     assert [change.subject for change in plan.changes] == ["controller", "controller"]
