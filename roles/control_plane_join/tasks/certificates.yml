@@ -3,12 +3,14 @@
   kubeadm.ha.host_packages:
     name: python3-cryptography
     use: "{{ control_plane_join_package_manager }}"
+  when: inventory_hostname not in __control_plane_join_with_cryptography | default([])
 
 - name: certificates | Install the package for encryption
   kubeadm.ha.host_packages:
     name: python3-cryptography
   delegate_to: "{{ control_plane_join_exporter }}"
   run_once: true
+  when: control_plane_join_exporter not in __control_plane_join_with_cryptography | default([])
 
 - name: certificates | Create a key pair for the encryption
   kubeadm.ha.pki_import:
