@@ -95,7 +95,7 @@ def test_removed_user_loses_her_bindings_and_new_user_gets_his(inventory: Path, 
 
 def test_repair_gives_no_rights_to_a_former_certificate(inventory: Path) -> None:
     kubectl("cp1", "label node cp2 node-role.kubernetes.io/control-plane-")
-    run = succeed(playbook(book="playbooks/recover.yml", inventory=inventory))
+    run = succeed(playbook("-e", "recover_apply=true", book="playbooks/recover.yml", inventory=inventory))
     assert "cp2" in kubectl("cp1", "get nodes --selector node-role.kubernetes.io/control-plane")
     assert "[FormerUser]" in run.output
     assert refused(JANE, PODS)
