@@ -453,10 +453,16 @@ class Reset:
 
     def _links(self) -> Iterator[Change]:
         owned, others = self._cni_configurations()
-        foreign = leftovers.foreign_bridges(owned.values(), others.values())
+        bridges = leftovers.foreign_bridges(owned.values(), others.values())
+        foreign = {bridge for bridge in bridges if not self._is_in_pod_subnet(bridge)}
         for link in leftovers.links({*os.listdir("/sys/class/net")} - foreign):
             argv = ("ip", "link", "delete", link)
             yield Change(f"link {link}", "there", "removed", lambda argv=argv: self._forget(*argv))
+
+    def _is_in_pod_subnet(self, link: str) -> bool:
+        """Whether the link has an address of pods. Only that tells the bridge of an unknown pod network from others."""
+        addresses = ("ip", "-oneline", "address", "show", "dev", link)
+        return any(self._output(*addresses, "to", subnet).strip() for subnet in self._pod_subnets())
 
     def _cni_configurations(self) -> tuple[dict[str, str], dict[str, str]]:
         """CNI configuration files by name: those of the cluster's network, and others."""
