@@ -16,7 +16,7 @@
     - name: Copy the shared certificates
       ansible.builtin.import_tasks: tasks/shared_certificates.yml
       vars:
-        __control_plane_join_with_cryptography: "{{ groups.plan_cryptography | default([]) }}"
+        __control_plane_join_with_cryptography: "{{ cluster_plan_made.with_cryptography }}"
 
 - name: Copy the files of the control plane to joining control planes, encrypted
   hosts: plan_copy_files

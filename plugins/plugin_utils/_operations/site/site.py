@@ -318,6 +318,7 @@ def result(
             "removed_flags": sorted(name for name in plan.ownership.removed if " --" in name),
         },
         "security": plan.security,
+        "with_cryptography": sorted(plan.profile.with_cryptography),
         "certificate_renewal": wanted.certificate_renewal,
         "charts": plan.charts,
         "manifests": plan.manifests,
