@@ -41,7 +41,7 @@ class RecoverPlan(Plan):
     Attributes:
         has_advice: the run ends with this plan, which therefore chooses the next command.
         advice: that command, or None if none helps.
-        warnings: about the inventory's public keys.
+        warnings: about the inventory's public keys, and the users that the run leaves out.
     """
 
     has_advice: bool = False
@@ -55,15 +55,16 @@ def plan(request: Request) -> RecoverPlan:
     _add_charts_and_refusals(request, decision)
     recovery = decision.recovery
     refusals = recovery.refusals if request.apply else []  # a diagnosis goes on, and fails with them at its end
+    kubeconfigs = _access(request, decision)
     return RecoverPlan(
-        steps=_steps(request, decision),
+        steps=_steps(request, decision, kubeconfigs),
         text=_text(request, decision, is_refused=bool(refusals)),
         refusals=refusals,
         left=_errors_left(request, recovery),
         values={} if refusals else values.of(request, decision),
         has_advice=bool(refusals) or not request.apply,
         advice=_advice(request, recovery),
-        warnings=() if refusals else request.key_warnings,
+        warnings=() if refusals else [*request.key_warnings, *kubeconfigs.former_users.values()],
     )
 
 
@@ -85,28 +86,27 @@ def _add_charts_and_refusals(request: Request, decision: Diagnosis) -> None:
         recovery.refusals += content.errors
 
 
-def _steps(request: Request, decision: Diagnosis) -> list[Step]:
+def _steps(request: Request, decision: Diagnosis, kubeconfigs: access.Access) -> list[Step]:
     recovery, restore = decision.recovery, decision.restore
     if restore and not restore.refusals and (decision.is_confirmed or not request.apply):
         steps = [restore_steps.source_of(restore), *restore_steps.of(restore)]
     else:
         steps = _repair_steps(request, decision)
-    steps += _access_steps(request, decision)
+    steps += [*kubeconfigs.administrator, *kubeconfigs.others]
     if request.changes_cluster:
         return [Step("", sorted(recovery.skipped_hosts), DEAD), *steps]
     # No play contacts a dead host, so this run only shows its steps.
     return [Step("", sorted(_all_hosts(request)), DEAD), *_without_groups(steps)]
 
 
-def _access_steps(request: Request, decision: Diagnosis) -> list[Step]:
+def _access(request: Request, decision: Diagnosis) -> access.Access:
     """Return what the build at the end of a repair or a restore changes about users and kubeconfigs."""
     if not (decision.restore or decision.recovery.actions):
-        return []
+        return access.Access()
     wanted, observations = request.wanted, request.all_hosts
     api_host = build.choose_api_host(build.nodes_of(wanted, observations), wanted.control_plane)
     cluster = replace(charts_and_images.cluster_state(observations, api_host), ca=decision.recovery.ca)
-    changes = access.read(request.inventory, wanted, cluster)
-    return [*changes.administrator, *changes.others]
+    return access.read(request.inventory, wanted, cluster)
 
 
 def _repair_steps(request: Request, decision: Diagnosis) -> list[Step]:

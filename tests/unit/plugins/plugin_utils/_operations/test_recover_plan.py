@@ -16,7 +16,7 @@ from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover imp
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.plan import plan
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.recover import Action, Recovery
 from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.recover.restore import steps
-from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import build
+from ansible_collections.kubeadm.ha.plugins.plugin_utils._operations.site import access, build
 from ansible_collections.kubeadm.ha.tests.unit.plugins.helpers.hostvars import task_vars
 
 WANTED = build.Wanted(
@@ -29,16 +29,19 @@ WANTED = build.Wanted(
 EVERYONE = ("cp1", "cp2", "cp3", "lb1", "w1")
 
 
+def inventory():
+    groups = {"control_plane": ["cp1", "cp2", "cp3"], "workers": ["w1"], "load_balancers": ["lb1"], "etcd": []}
+    variables = {"cluster_kubernetes_version": "1.20.2", "cluster_control_plane_endpoint": WANTED.endpoint}
+    return Inventory({**groups, "scope": EVERYONE}, task_vars(dict.fromkeys(EVERYONE, variables)), Templar(None))
+
+
 @pytest.fixture
 def groups_of(monkeypatch):
     """Returns the groups of the plan for a given diagnosis."""
-    groups = {"control_plane": ["cp1", "cp2", "cp3"], "workers": ["w1"], "load_balancers": ["lb1"], "etcd": []}
-    variables = {"cluster_kubernetes_version": "1.20.2", "cluster_control_plane_endpoint": WANTED.endpoint}
-    inventory = Inventory({**groups, "scope": EVERYONE}, task_vars(dict.fromkeys(EVERYONE, variables)), Templar(None))
 
     def groups_of(recovery, **given):
         monkeypatch.setattr(diagnosis, "diagnose", lambda *_given: diagnosis.Diagnosis(recovery))
-        planned = plan(request.Request(inventory, WANTED, dict.fromkeys(EVERYONE), **given))
+        planned = plan(request.Request(inventory(), WANTED, dict.fromkeys(EVERYONE), **given))
         return {host: sorted(names) for host, names in planned.groups.items()}
 
     return groups_of
@@ -52,6 +55,14 @@ def made(*actions: Action, skipped_hosts: set[str] | None = None, restores: str 
 def test_without_apply_no_host_is_contacted(groups_of, given):
     groups = groups_of(made(Action(recover.WIPE, "cp2", "cp2", "cp2")), **given)
     assert groups == dict.fromkeys(EVERYONE, ["cluster_dead"])
+
+
+def test_diagnosis_warns_about_a_user_whom_the_repair_leaves_out(monkeypatch):
+    former = Problem("cluster", "cluster_users, joe", "a former user", "a new one", "Rename it.", "FormerUser")
+    monkeypatch.setattr(access, "read", lambda *_given: access.Access(former_users={"joe": former}))
+    recovery = made(Action(recover.WIPE, "cp2", "cp2", "cp2"))
+    monkeypatch.setattr(diagnosis, "diagnose", lambda *_given: diagnosis.Diagnosis(recovery))
+    assert plan(request.Request(inventory(), WANTED, dict.fromkeys(EVERYONE))).warnings == [former]
 
 
 def test_groups_of_actions(groups_of):
