@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import datetime
 import importlib.metadata
 import inspect
 import json
@@ -53,6 +54,8 @@ class State:
             "the version of Kubernetes": [os.environ["KUBERNETES_VERSION"], str(RELEASE.programs)],
             "a file in NETWORK_IMAGES": stack.fingerprint(),
             "the version of Ansible": importlib.metadata.version("ansible-core"),
+            # A cluster of yesterday has missed its daily backup, and health.yml says so.
+            "the day": datetime.datetime.now(datetime.UTC).date().isoformat(),
         }
 
 
