@@ -61,7 +61,7 @@ def test_node_that_fails_gets_its_former_mode_and_stops_the_run(cluster):
     untouched = pod_on(WORKER)
     run = cluster.play("ipvs")
     assert run.code
-    assert re.search(r"(?s)\[ProxyMode].*\[SettingsRejected]", "\n".join(run.failures))
+    assert re.search(r"(?s)\[SettingsRejected].*\[ProxyMode]", "\n".join(run.failures))
     assert pod_on(WORKER) == untouched
     assert "mode: nftables" in kubectl("get configmap kube-proxy -o yaml")
     serves_only_with("nftables", *NODES)
