@@ -19,11 +19,16 @@ def protecting(path: str) -> list[str]:
     """Return the letters that chattr has for them."""
     if os.path.islink(path) or not (os.path.isfile(path) or os.path.isdir(path)):
         return []
+    try:
+        flags = _flags_of(path)
+    except OSError:  # the file system has no such attributes; that of BPF does not even open its files
+        return []
+    return [letter for letter, flag in _FLAGS.items() if flags & flag]
+
+
+def _flags_of(path: str) -> int:
     descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
     try:
-        (flags,) = struct.unpack_from("i", fcntl.ioctl(descriptor, _GET_FLAGS, bytes(8)))
-    except OSError:  # the file system has no such attributes
-        return []
+        return int(struct.unpack_from("i", fcntl.ioctl(descriptor, _GET_FLAGS, bytes(8)))[0])
     finally:
         os.close(descriptor)
-    return [letter for letter, flag in _FLAGS.items() if flags & flag]
