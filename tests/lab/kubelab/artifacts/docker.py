@@ -16,15 +16,16 @@ PACKAGES = ("docker.io", "bash", "coreutils")
 
 _LOAD = """
 containerd --root /tmp/containerd --state /run/containerd &
+containerd=$!
 dockerd --host unix:///run/docker.sock --containerd /run/containerd/containerd.sock --exec-root /run/docker \\
   --pidfile /run/docker.pid --bridge none --iptables=false --storage-driver overlay2 &
 export DOCKER_HOST=unix:///run/docker.sock
 until docker version > /run/version 2>&1; do sleep 0.1; done
 for archive in /srv/*.tar; do docker load --input "$archive"; done
-kill %2
-wait %2
-kill %1
-wait %1
+kill $!
+wait $!
+kill $containerd
+wait $containerd
 """
 
 

@@ -183,8 +183,8 @@ containerd --config /run/config.toml &
 until ctr version; do sleep 0.1; done
 for archive in /srv/*.tar; do ctr --namespace k8s.io images import "$archive"; done
 ctr --namespace k8s.io images check
-kill %1
-wait %1
+kill $!
+wait $!
 """
 
 
