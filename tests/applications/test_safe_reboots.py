@@ -87,7 +87,7 @@ def test_pods_without_a_controller_need_an_approval_that_covers_them(undo, tmp_p
 
 
 def test_node_stays_cordoned_after_a_failed_reboot_until_it_has_passed_its_probe():
-    failed = play("reboot", "--limit", "w1", reboot_force=True, reboot_timeout_seconds=0)
+    failed = play("reboot", "--limit", "w1", reboot_force=True, reboot_timeout_seconds=1)
     assert (failed.code, is_cordoned("w1")) == (2, True)
     assert "[CordonedNode]" in failed.output
     succeed(play("reboot", "--limit", "w2"))
